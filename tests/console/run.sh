@@ -7,16 +7,13 @@
 # BROKER is the executable. Needs Node.js 20.19 or newer, and Chromium on the PATH or named by RAFTLOG_CHROMIUM.
 set -u
 broker=${1:?usage: run.sh BROKER [measure|cpu|picture]}
-here=$(cd "$(dirname "$0")" && pwd)
-sources=$here/../../src/RaftLog.Console
-. "$here/../interop/lib.sh"
+. "$(dirname "$0")/../lib.sh"
+here=$repository/tests/console
+sources=$repository/src/RaftLog.Console
 
 export RAFTLOG_CHROMIUM=${RAFTLOG_CHROMIUM:-$(command -v chromium || command -v chromium-browser || command -v google-chrome)}
-if ! command -v npm >/dev/null || [ -z "$RAFTLOG_CHROMIUM" ]; then
-  skip "the console in a browser" "npm or Chromium is missing"
-  finish
-  exit
-fi
+needs npm
+[ -n "$RAFTLOG_CHROMIUM" ] || skip_suite "Chromium is missing"
 
 install() { # FOLDER: unless it has what its lock file says
   [ "$1/node_modules/.package-lock.json" -nt "$1/package-lock.json" ] || (cd "$1" && npm ci --no-audit --no-fund)
@@ -24,25 +21,19 @@ install() { # FOLDER: unless it has what its lock file says
 
 case ${2:-} in
   "") ;;
-  measure | cpu | picture) install "$here" && exec node "$here/$2.js" "$broker" || exit ;;
+  measure | cpu | picture) install "$here" && node "$here/$2.js" "$broker"; exit ;;
   *) echo "run.sh: '$2' is none of measure, cpu and picture" >&2 && exit 2 ;;
 esac
-
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
 
 is_current() {
   npm --prefix "$sources" run --silent build -- --outDir "$work/dist" --logLevel warn || return 1
   diff -rq "$work/dist" "$sources/../RaftLog.Server.AdminApi/Console/dist" || { echo "Run 'npm run build' in src/RaftLog.Console."; return 1; }
 }
 
-{
-  check "the packages of the sources install" install "$sources"
-  check "the packages of the tests install" install "$here"
-  check "types and format" npm --prefix "$sources" run --silent check
-  check "the built files are those of the sources" is_current
-  finish
-  node "$here/acceptance.js" "$broker"
-  node "$here/management.js" "$broker"
-} 2>&1 | tee "$work/printed" | grep --line-buffered -v '^[0-9]* passed, '
-add_up 3 "$work/printed"
+check "the packages of the sources install" install "$sources"
+check "the packages of the tests install" install "$here"
+check "types and format" npm --prefix "$sources" run --silent check
+check "the built files are those of the sources" is_current
+include acceptance.js node "$here/acceptance.js" "$broker"
+include management.js node "$here/management.js" "$broker"
+finish

@@ -1,27 +1,30 @@
-# Sourced by the authentication suites, after lib.sh and kafka.sh. Keeps a table of authentication attempts, which each
-# client program runs concurrently.
+# Sourced instead of kafka.sh by the authentication suites. Keeps a table of authentication attempts, which each client
+# program runs concurrently.
 #
 # A client program takes the CA certificate as its argument, and reads one attempt per line from stdin:
 #   NAME BOOTSTRAP MECHANISM USER SECRET [FILE]
 # NAME is the client.id. SECRET is a password or, for OAUTHBEARER, the token endpoint. The client authenticates over TLS
 # and produces a record to the topic `logins`, repeatedly while FILE exists. Then it prints `NAME: written`, or `NAME: `
 # and the error.
-clients=() claims=() outcomes=() attempting=()
+# shellcheck shell=bash
+. "$(dirname "${BASH_SOURCE[0]}")/kafka.sh"
+clients=() claims=() outcomes=()
 
 find_clients() {
-  confluent=$(compgen -G "$here/../RaftLog.Exchange/bin/Release/*/RaftLog.Exchange" | tail -1)
+  confluent=$(compgen -G "$repository/tests/RaftLog.Exchange/bin/Release/*/RaftLog.Exchange" | tail -1)
   if /usr/bin/python3 -c 'import kafka' 2>/dev/null; then clients+=(kafka-python); else skip kafka-python "the module is not installed"; fi
-  if [ -d "$here/kafkajs/node_modules/kafkajs" ]; then clients+=(kafkajs); else skip kafkajs "not installed (npm install in tests/interop/kafkajs)"; fi
+  if has_kafkajs; then clients+=(kafkajs); else skip kafkajs "$no_kafkajs"; fi
   if [ -n "$confluent" ]; then clients+=(Confluent.Kafka); else skip Confluent.Kafka "not built (dotnet build -c Release tests/RaftLog.Exchange)"; fi
-  if has_kafka && command -v javac >/dev/null; then clients+=(Java); else skip Java "no folder with Kafka's libs/ was given, or a JDK is missing"; fi
+  if has_kafka && has javac; then clients+=(Java); else skip Java "no folder with Kafka's libs/ was given, or a JDK is missing"; fi
 }
 
 become_client() { # CLIENT
+  exec <"$work/$1.attempts"
   case $1 in
-    kafka-python) exec /usr/bin/python3 "$here/logins.py" "$work/ca.crt" ;;
-    kafkajs) exec node "$here/kafkajs/logins.js" "$work/ca.crt" ;;
+    kafka-python) exec /usr/bin/python3 "$interop/logins.py" "$work/ca.crt" ;;
+    kafkajs) exec node "$interop/kafkajs/logins.js" "$work/ca.crt" ;;
     Confluent.Kafka) exec "$confluent" logins "$work/ca.crt" ;;
-    Java) classes=-Xshare:auto become_tool "$here/Logins.java" "$work/ca.crt" ;;
+    Java) classes=-Xshare:auto become_tool "$interop/Logins.java" "$work/ca.crt" ;;
   esac
 }
 
@@ -34,14 +37,11 @@ attempt() { # CLIENT CLAIM OUTCOME BOOTSTRAP MECHANISM USER SECRET [FILE] : OUTC
 
 start_attempts() {
   local client
-  for client in "${clients[@]}"; do
-    become_client "$client" <"$work/$client.attempts" >"$work/$client.said" 2>&1 &
-    attempting+=($!)
-  done
+  for client in "${clients[@]}"; do launch "$client" become_client "$client"; done
 }
 
 judge_attempts() {
-  local n
-  for n in "${attempting[@]}"; do wait "$n"; done
-  for n in "${!claims[@]}"; do check "${claims[n]}" expect "${outcomes[n]}" cat "$work/${claims[n]%%:*}.said"; done
+  local client n
+  for client in "${clients[@]}"; do wait "${pids[$client]}"; done
+  for n in "${!claims[@]}"; do check "${claims[n]}" expect "${outcomes[n]}" cat "$work/${claims[n]%%:*}.log"; done
 }

@@ -4,54 +4,10 @@
 # BROKER is the executable; KAFKA (or RAFTLOG_KAFKA) a folder with Kafka's jars in libs/. Needs Java 17 or newer.
 set -u
 broker=${1:?usage: cluster.sh BROKER [KAFKA]}
-kafka=${2:-${RAFTLOG_KAFKA:-}}
-here=$(cd "$(dirname "$0")" && pwd)
-. "$here/lib.sh"
-. "$here/kafka.sh"
-if ! has_kafka; then
-  skip "Kafka's tools against three brokers" "no folder with Kafka's libs/ was given, or Java is missing"
-  finish
-  exit
-fi
-work=$(mktemp -d)
-trap 'for id in 1 2 3; do crash $id; done; rm -rf "$work"' EXIT
-quiet_kafka
-
-# Brokers keep their ports across restarts, as in production.
-read -r -a ports < <(/usr/bin/python3 -c '
-import socket
-taken = [socket.socket() for _ in range(6)]
-for s in taken: s.bind(("127.0.0.1", 0))
-print(*[s.getsockname()[1] for s in taken])')
-seeds="1@127.0.0.1:${ports[0]},2@127.0.0.1:${ports[1]},3@127.0.0.1:${ports[2]}"
-bootstrap="127.0.0.1:${ports[3]},127.0.0.1:${ports[4]},127.0.0.1:${ports[5]}"
-
-start() { # ID: checks are subshells, so its pid is in a file
-  : >"$work/out-$1"
-  "$broker" --set node.id="$1" --set node.dataDir="$work/data-$1" --set cluster.seeds="$seeds" --set listeners.0.port="${ports[$(($1 + 2))]}" \
-    --set admin.port=0 --set logging.level=info >"$work/out-$1" 2>>"$work/err-$1" &
-  echo $! >"$work/pid-$1"
-  disown # suppresses the shell's "Killed" messages
-}
-
-ready() { # ID...
-  local id n
-  for id in "$@"; do
-    for n in $(seq 1 300); do
-      grep -q '^RaftLog is ready' "$work/out-$id" && continue 2
-      kill -0 "$(cat "$work/pid-$id")" 2>/dev/null || break
-      sleep 0.1
-    done
-    tail -5 "$work/err-$id"
-    return 1
-  done
-}
-
-crash() { # ID
-  local pid
-  pid=$(cat "$work/pid-$1") && kill -9 "$pid" 2>/dev/null && tail --pid="$pid" -f /dev/null
-  return 0
-}
+kafka=${2:-}
+. "$(dirname "$0")/kafka.sh"
+needs_kafka
+plan_cluster --set logging.level=info
 
 topics() { tool org.apache.kafka.tools.TopicCommand --bootstrap-server "$bootstrap" "$@"; }
 reassign() { tool org.apache.kafka.tools.reassign.ReassignPartitionsCommand --bootstrap-server "$bootstrap" "$@"; }
@@ -102,13 +58,12 @@ rolls_back() {
 
 # Keep the throttles while a broker is down: to remove them, the tool would wait for that broker.
 cancels() { # the target broker is down, so the reassignment cannot complete
-  crash 3
+  crash broker-3
   plan stuck moved 1,3
   execute stuck back || return 1
   expect "still in progress" reassign --reassignment-json-file "$work/stuck" --verify || return 1
   expect "Successfully cancelled" reassign --reassignment-json-file "$work/stuck" --cancel --preserve-throttles || return 1
-  start 3
-  ready 3 || return 1
+  start_nodes 3 || return 1
   until_expect "No partition reassignments found" reassign --list || return 1
   expect "Replicas: 1,2" topics --describe --topic moved
 }
@@ -123,16 +78,14 @@ rolls_back_to_an_empty_broker() {
   plan there alone 3
   execute there back || return 1
   completed there alone || return 1
-  until_expect "to other brokers" grep -h "alone-0 was reassigned" "$work/err-1" "$work/out-1" || return 1
+  until_expect "to other brokers" grep -h "alone-0 was reassigned" "$work/broker-1.log" || return 1
   execute back again --throttle 1 || return 1
-  crash 3
+  crash broker-3
   pending back || return 1
-  crash 1
-  start 1
-  ready 1 || return 1
+  crash broker-1
+  start_nodes 1 || return 1
   pending back || return 1
-  start 3
-  ready 3 || return 1
+  start_nodes 3 || return 1
   execute back again --additional --throttle 100000000 || return 1
   completed back alone || return 1
   holds alone 1000
@@ -141,10 +94,9 @@ rolls_back_to_an_empty_broker() {
 elects_the_preferred() {
   topics --create --topic led --replica-assignment 2:1:3 || return 1
   produce led 10 || return 1
-  crash 2
+  crash broker-2
   until_expect "Leader: [13]" topics --describe --topic led || return 1
-  start 2
-  ready 2 || return 1
+  start_nodes 2 || return 1
   until_expect "Isr: [123],[123],[123]" topics --describe --topic led || return 1
 
   # Automatic leader rebalancing may already have elected the preferred leader.
@@ -162,10 +114,7 @@ changes_voters() { # a seed that was removed stays out until it is added
   expect "^3 .*(Follower|Leader)" quorum describe --replication
 }
 
-start 1
-start 2
-start 3
-check "three brokers form a cluster" ready 1 2 3
+check "three brokers form a cluster" start_nodes 1 2 3
 check "kafka-metadata-quorum names three voters" until_expect "CurrentVoters:.*1.*2.*3" quorum describe --status
 check "kafka-metadata-quorum remove-controller, add-controller" changes_voters
 check "kafka-reassign-partitions --execute with a throttle, --verify" moves

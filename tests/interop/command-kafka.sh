@@ -5,43 +5,23 @@
 # jq.
 set -u
 executable=$(realpath "${1:?usage: command-kafka.sh RAFTLOG [KAFKA]}")
-kafka=${2:-${RAFTLOG_KAFKA:-}}
-here=$(cd "$(dirname "$0")" && pwd)
-. "$here/lib.sh"
-. "$here/kafka.sh"
-if ! has_kafka || ! command -v jq >/dev/null; then
-  skip "raftlog against Apache Kafka" "no folder with Kafka's libs/ was given, or Java or jq is missing"
-  finish
-  exit
-fi
-work=$(mktemp -d)
-trap 'kill -9 $(jobs -p) 2>/dev/null; wait 2>/dev/null; rm -rf "$work"' EXIT
+kafka=${2:-}
+. "$(dirname "$0")/kafka.sh"
+needs_kafka
+needs jq
 unset "${!RAFTLOG_@}"
-quiet_kafka
 
-if ! start_kafka authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer super.users=User:ANONYMOUS \
-  transaction.state.log.{replication.factor,min.isr,num.partitions}=1 offsets.topic.num.partitions=1 group.initial.rebalance.delay.ms=0; then
-  check "Kafka starts" false
-  finish
-  exit
-fi
+require "Kafka starts" start_kafka authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer super.users=User:ANONYMOUS \
+  transaction.state.log.{replication.factor,min.isr,num.partitions}=1 offsets.topic.num.partitions=1 group.initial.rebalance.delay.ms=0
 
 # Kafka has no admin endpoint, so use its client port: an unrelated broker may be listening on the default admin port.
 raftlog() { XDG_CONFIG_HOME=$work "$executable" -b "$kafka_address" --admin-url "http://$kafka_address" --timeout 60s "$@"; }
 
 # gives FILTER VALUE WORD... : asserts that raftlog succeeds and that the jq FILTER yields VALUE from its JSON.
+# Kafka's broker applies a change after its controller has responded, so a check of a change needs `soon`.
 gives() {
   local out
   out=$(raftlog "${@:3}" -o json) && [ "$(jq -c "$1" <<<"$out")" = "$2" ] || { echo "raftlog ${*:3}: $1 is not $2 in: $out"; return 1; }
-}
-
-# soon COMMAND... : retries for up to a minute, because a broker applies a change after the controller responds.
-soon() {
-  local end=$((SECONDS + 60))
-  until "$@" >"$work/last" 2>&1; do
-    [ $SECONDS -lt $end ] || { cat "$work/last"; return 1; }
-    sleep 0.2
-  done
 }
 
 # refuses CODE TEXT WORD... : asserts that raftlog exits with CODE and prints TEXT.
@@ -133,8 +113,8 @@ check "cluster" cluster
 
 # The producer writes until it is fenced, and never commits.
 check "a topic for transactions" raftlog topic create payments
-become_tool org.apache.kafka.tools.ProducerPerformance --topic payments --num-records 1000 --record-size 10 --throughput 1 \
-  --transactional-id checkout --transaction-duration-ms 600000 --producer-props bootstrap.servers="$kafka_address" transaction.timeout.ms=600000 >"$work/producer" &
+launch producer become_tool org.apache.kafka.tools.ProducerPerformance --topic payments --num-records 1000 --record-size 10 --throughput 1 \
+  --transactional-id checkout --transaction-duration-ms 600000 --producer-props bootstrap.servers="$kafka_address" transaction.timeout.ms=600000
 
 check "topic" topics
 check "produce, consume, copy and trim" records

@@ -1,15 +1,31 @@
-# Sourced after lib.sh by suites that run Apache Kafka's command-line tools.
-# Expects $kafka (a directory with Kafka's jars in libs/) and $work (a scratch directory).
-has_kafka() { [ -d "$kafka/libs" ] && command -v java >/dev/null; }
+# Sourced instead of ../lib.sh by the suites that run Apache Kafka's tools or broker, or other clients of this folder.
+# $kafka, or else RAFTLOG_KAFKA, names a folder with Kafka's jars in libs/.
+# shellcheck shell=bash
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
+interop=$repository/tests/interop
+kafka=${kafka:-${RAFTLOG_KAFKA:-}}
 
-quiet_kafka() {
-  cat >"$work/log4j2.yaml" <<'Y'
+no_kafka="needs Java, and a folder with Kafka's libs/ in RAFTLOG_KAFKA"
+has_kafka() { [ -d "$kafka/libs" ] && has java; }
+needs_kafka() { has_kafka || skip_suite "$no_kafka"; }
+
+no_kafkajs="not installed (npm install in tests/interop/kafkajs)"
+has_kafkajs() { [ -d "$interop/kafkajs/node_modules/kafkajs" ]; }
+
+# kafkajs_suite BOOTSTRAP RECORDS
+kafkajs_suite() {
+  if has_kafkajs; then include kafkajs env -C "$interop/kafkajs" node run.js "$@"; else skip kafkajs "$no_kafkajs"; fi
+}
+
+# exchange ARGUMENT...: runs tests/RaftLog.Exchange, as built with the solution.
+exchange() { dotnet run -c Release --no-build --project "$repository/tests/RaftLog.Exchange" -- "$@" "$interop"; }
+
+cat >"$work/log4j2.yaml" <<'END'
 Configuration:
   status: error
   Loggers:
     Root: {level: ERROR}
-Y
-}
+END
 
 # become_tool CLASS ARGUMENT... : execs a Kafka tool, with the credentials in RAFTLOG_LOGIN.
 become_tool() {
@@ -29,33 +45,15 @@ tool() {
   [ ! -e "$own" ] || mv -f "$own" "$work/classes.jsa"
 }
 
-expect() { # PATTERN COMMAND... : asserts that the command succeeds and its output matches PATTERN
-  local pattern=$1 out
-  shift
-  out=$("$@") || { echo "$out"; return 1; }
-  grep -qE -- "$pattern" <<<"$out" || { echo "no /$pattern/ in: $out"; return 1; }
-}
+# until_expect PATTERN COMMAND... : retries for two minutes, because each attempt may start a JVM.
+until_expect() { within 120 expect "$@"; }
 
-until_expect() { # PATTERN COMMAND... : like expect, but retries for up to two minutes
-  local n
-  for n in $(seq 1 20); do
-    expect "$@" >"$work/until" 2>&1 && return 0
-    sleep 3
-  done
-  cat "$work/until"
-  return 1
-}
-
-start_kafka() { # [CONFIG=VALUE]... : starts an Apache Kafka broker; sets $kafka_address, unless it is set, and $kafka_pid
+start_kafka() { # [CONFIG=VALUE]... : starts Apache Kafka as the process "kafka"; sets $kafka_address, unless it is set
   local data=$work/kafka ports
   mkdir -p "$data"
-  read -r -a ports < <(/usr/bin/python3 -c '
-import socket
-taken = [socket.socket() for _ in range(2)]
-for s in taken: s.bind(("127.0.0.1", 0))
-print(*[s.getsockname()[1] for s in taken])')
+  read -r -a ports < <(free_ports 2)
   kafka_address=${kafka_address:-127.0.0.1:${ports[0]}}
-  cat >"$data/properties" <<X
+  cat >"$data/properties" <<END
 process.roles=broker,controller
 node.id=1
 controller.quorum.voters=1@127.0.0.1:${ports[1]}
@@ -65,21 +63,14 @@ controller.listener.names=CONTROLLER
 listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
 log.dirs=$data/logs
 offsets.topic.replication.factor=1
-X
+END
   printf '%s\n' "$@" >>"$data/properties"
-  tool kafka.tools.StorageTool format -t MkU3OEVBNTcwNTJENDM2Qg -c "$data/properties" >"$data/out" || { cat "$data/out"; return 1; }
-  launch_kafka
+  tool kafka.tools.StorageTool format -t MkU3OEVBNTcwNTJENDM2Qg -c "$data/properties" && restart_kafka
 }
 
-launch_kafka() { # starts the broker of start_kafka again
-  local data=$work/kafka n
-  java -Xmx512m -Dlog4j2.configurationFile="$work/log4j2.yaml" -cp "$kafka/libs/*" kafka.Kafka "$data/properties" >"$data/out" 2>&1 &
-  kafka_pid=$!
-  for n in $(seq 1 600); do
-    (exec 3<>"/dev/tcp/${kafka_address/://}") 2>/dev/null && return 0
-    kill -0 "$kafka_pid" 2>/dev/null || break
-    sleep 0.1
-  done
-  tail -5 "$data/out"
-  return 1
+restart_kafka() {
+  launch kafka java -Xmx512m -Dlog4j2.configurationFile="$work/log4j2.yaml" -cp "$kafka/libs/*" kafka.Kafka "$work/kafka/properties"
+  await kafka accepts_connections "$kafka_address"
 }
+
+accepts_connections() { (exec 3<>"/dev/tcp/${1/://}") 2>/dev/null; }

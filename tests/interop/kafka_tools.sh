@@ -1,23 +1,15 @@
 #!/usr/bin/env bash
 # Apache Kafka's own command-line tools against a broker.
-#   tests/interop/kafka_tools.sh BOOTSTRAP KAFKA
-# KAFKA is a folder with Kafka's jars in libs/ (an unpacked Apache Kafka 4.x release has it). Needs Java 17 or newer.
+#   tests/interop/kafka_tools.sh BOOTSTRAP [KAFKA]
+# KAFKA (or RAFTLOG_KAFKA) is a folder with Kafka's jars in libs/, such as an unpacked Apache Kafka 4.x release.
+# Needs Java 17 or newer.
 set -u
-bootstrap=${1:?usage: kafka_tools.sh BOOTSTRAP KAFKA}
+bootstrap=${1:?usage: kafka_tools.sh BOOTSTRAP [KAFKA]}
 kafka=${2:-}
-here=$(cd "$(dirname "$0")" && pwd)
-. "$here/lib.sh"
-. "$here/kafka.sh"
-if ! has_kafka; then
-  skip "Kafka's tools" "no folder with Kafka's libs/ was given, or Java is missing"
-  finish
-  exit
-fi
-work=$(mktemp -d)
-trap 'stop_readers; rm -rf "$work"' EXIT
+. "$(dirname "$0")/kafka.sh"
+needs_kafka
 run=$(date +%s)-$$
 topic=tools-$run
-quiet_kafka
 
 topics() { tool org.apache.kafka.tools.TopicCommand --bootstrap-server "$bootstrap" "$@"; }
 configs() { tool kafka.admin.ConfigCommand --bootstrap-server "$bootstrap" "$@"; }
@@ -119,18 +111,17 @@ produce_lines() { # FROM TO
   seq "$1" "$2" | sed 's/^/line-/' | tool org.apache.kafka.tools.ConsoleProducer --bootstrap-server "$bootstrap" --topic "$topic-new"
 }
 
-reader() { # FILE PROTOCOL: starts a console consumer; its PID goes in a file because checks run in subshells
-  become_tool org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic "$topic-new" --group "$new_group" --from-beginning \
-    --consumer-property "group.protocol=$2" >"$1" &
-  echo $! >>"$work/readers"
+readers=()
+reader() { # NAME PROTOCOL: starts a console consumer
+  launch "$1" become_tool org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic "$topic-new" --group "$new_group" \
+    --from-beginning --consumer-property "group.protocol=$2"
+  readers+=("$1")
 }
 
-stop_readers() { # console consumers commit and leave when they are asked to stop
-  local pid
-  [ -f "$work/readers" ] || return 0
-  for pid in $(cat "$work/readers"); do kill "$pid" 2>/dev/null; done
-  for pid in $(cat "$work/readers"); do tail --pid="$pid" -f /dev/null; done
-  rm -f "$work/readers"
+stop_readers() { # console consumers commit and leave at SIGTERM
+  local name
+  for name in "${readers[@]}"; do stop "$name" 2>/dev/null; done
+  readers=()
 }
 
 readers_have() { [ "$(cat "$work"/reader-* | grep -c '^line-')" -ge "$1" ] && [ "$(cat "$work"/reader-* | grep '^line-' | sort -u | wc -l)" -eq "$1" ]; }
@@ -138,7 +129,7 @@ readers_have() { [ "$(cat "$work"/reader-* | grep -c '^line-')" -ge "$1" ] && [ 
 reads_in_a_new_group() {
   topics --create --topic "$topic-new" --partitions 4 --replication-factor 1 || return 1
   produce_lines 1 100 || return 1
-  reader "$work/reader-1" consumer
+  reader reader-1 consumer
   until_expect "$new_group +[0-9]* *.* Stable +1$" groups --describe --group "$new_group" --state || return 1
   until_expect "" readers_have 100
 }
@@ -154,15 +145,15 @@ upgrades_and_downgrades() { # classic and KIP-848 members share a group, which d
   until_expect "$new_group .*Empty +0$" groups --describe --group "$new_group" --state || return 1
   groups --delete --group "$new_group" || return 1
   rm -f "$work"/reader-*
-  reader "$work/reader-1" classic
+  reader reader-1 classic
   until_expect "$new_group +Classic +consumer" tool org.apache.kafka.tools.GroupsCommand --bootstrap-server "$bootstrap" --list || return 1
   until_expect "" readers_have 100 || return 1
-  reader "$work/reader-2" consumer
+  reader reader-2 consumer
   until_expect "$new_group +Consumer +consumer" tool org.apache.kafka.tools.GroupsCommand --bootstrap-server "$bootstrap" --list || return 1
   until_expect "$new_group +[0-9]* *.* Stable +2$" groups --describe --group "$new_group" --state || return 1
   produce_lines 101 200 || return 1
   until_expect "" readers_have 200 || return 1
-  kill "$(tail -1 "$work/readers")"
+  stop reader-2
   until_expect "$new_group +Classic +consumer" tool org.apache.kafka.tools.GroupsCommand --bootstrap-server "$bootstrap" --list || return 1
   produce_lines 201 300 || return 1
   until_expect "" readers_have 300

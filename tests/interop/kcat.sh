@@ -4,15 +4,8 @@
 set -u
 bootstrap=${1:?usage: kcat.sh BOOTSTRAP [RECORDS]}
 records=${2:-10000}
-here=$(cd "$(dirname "$0")" && pwd)
-. "$here/lib.sh"
-if ! command -v kcat >/dev/null; then
-  skip kcat "kcat is not installed"
-  finish
-  exit
-fi
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+. "$(dirname "$0")/../lib.sh"
+needs kcat
 run=$(date +%s)-$$
 
 # Moderately compressible lines of varying length; the number makes each line unique.

@@ -2,22 +2,13 @@
 # Tests SASL password authentication over TLS with Kafka's clients and tools: each mechanism with a correct, a wrong and
 # a former password, and re-authentication.
 #   tests/interop/logins.sh BROKER [KAFKA]
-# BROKER is the executable; KAFKA a folder with Kafka's jars in libs/.
+# BROKER is the executable; KAFKA (or RAFTLOG_KAFKA) a folder with Kafka's jars in libs/.
 set -u
 broker=${1:?usage: logins.sh BROKER [KAFKA]}
 kafka=${2:-}
-here=$(cd "$(dirname "$0")" && pwd)
-. "$here/lib.sh"
-. "$here/kafka.sh"
-. "$here/attempts.sh"
-if ! command -v openssl >/dev/null; then
-  skip "logins by password" "openssl is not installed"
-  finish
-  exit
-fi
-work=$(mktemp -d)
-make_certificate "$work"
-quiet_kafka
+. "$(dirname "$0")/attempts.sh"
+needs openssl
+require "the certificate is made" make_certificate
 printf 'first-secret\n' >"$work/password"
 cat >"$work/broker.yaml" <<Y
 listeners:
@@ -40,14 +31,8 @@ listeners:
 security:
   administrator: { name: admin, passwordFile: $work/password }
 Y
-"$broker" --config "$work/broker.yaml" --set node.dataDir="$work/data" --set admin.port=0 --set logging.level=debug >"$work/out" 2>"$work/err" &
-pid=$!
-trap 'kill "$pid" 2>/dev/null; wait "$pid" 2>/dev/null; rm -rf "$work"' EXIT
-if ! await_broker "$pid" "$work/out" "$work/err"; then
-  echo "0 passed, 1 failed, 0 skipped"
-  exit 1
-fi
-bootstrap=127.0.0.1:$port brief=127.0.0.1:${listening[1]} clear=127.0.0.1:${listening[2]}
+require "the broker starts" start_broker --config "$work/broker.yaml" --set logging.level=debug
+bootstrap=$servers brief=${listeners[1]} clear=${listeners[2]}
 mechanisms=(PLAIN SCRAM-SHA-256 SCRAM-SHA-512)
 
 users() { tool kafka.admin.ConfigCommand --bootstrap-server "$clear" --command-config "$work/admin.properties" --entity-type users "$@"; }
@@ -67,7 +52,7 @@ if has_kafka; then
     users --alter --entity-name alice --add-config 'SCRAM-SHA-256=[password=alice-secret],SCRAM-SHA-512=[password=alice-secret]'
   user=alice password=alice-secret refused+=(former)
 else
-  skip "users by kafka-configs, and their former passwords" "no folder with Kafka's libs/ was given, or Java is missing"
+  skip "users by kafka-configs, and their former passwords" "$no_kafka"
 fi
 
 as() { # MECHANISM USER PASSWORD ARGS... : runs kcat authenticated as USER
@@ -88,7 +73,7 @@ kcat_is_refused() { # MECHANISM USER PASSWORD : a producer fails at once; a meta
 kcat_without_a_login_is_refused() { ! timeout 20 kcat -b "$clear" -L -m 3; }
 
 # kcat runs first: its attempts are sequential, and after ten failures the broker delays each authentication.
-if command -v kcat >/dev/null; then
+if has kcat; then
   for mechanism in "${mechanisms[@]}"; do
     check "kcat: exchanges records after a login by $mechanism" kcat_exchanges "$mechanism"
     for kind in "${refused[@]}"; do
@@ -113,11 +98,8 @@ refusal_of() { # CLIENT
 # The broker logs a client's address and port, which identify the connection. A third authentication on it proves that
 # the second one extended the session.
 logs_in_thrice() { # NAME
-  local end=$((SECONDS + 60))
-  until grep -oE "127\.0\.0\.1:[0-9]+ \(client.id '$1'[^)]*\) as User:" "$work/err" | cut -d ' ' -f 1 | sort | uniq -c | awk '$1 >= 3 { found = 1 } END { exit !found }'; do
-    [ $SECONDS -lt $end ] || { grep -F "'$1'" "$work/err"; return 1; }
-    sleep 0.2
-  done
+  grep -oE "127\.0\.0\.1:[0-9]+ \(client.id '$1'[^)]*\) as User:" "$work/broker.log" | cut -d ' ' -f 1 | sort | uniq -c |
+    awk '$1 >= 3 { found = 1 } END { exit !found }' || { grep -F "'$1'" "$work/broker.log"; return 1; }
 }
 
 find_clients
@@ -135,7 +117,7 @@ for client in "${clients[@]}"; do
 done
 touch "$work/stay"
 start_attempts
-for name in "${staying[@]}"; do check "${name%-*}: repeats its login on the same connection" logs_in_thrice "$name"; done
+for name in "${staying[@]}"; do check "${name%-*}: repeats its login on the same connection" soon logs_in_thrice "$name"; done
 rm "$work/stay"
 judge_attempts
 
@@ -143,8 +125,8 @@ removes_a_user() {
   users --alter --entity-name alice --delete-config SCRAM-SHA-256,SCRAM-SHA-512 && kcat_is_refused SCRAM-SHA-512 alice alice-secret
 }
 
-if has_kafka && command -v kcat >/dev/null; then check "kafka-configs: removes a user, who can then no longer authenticate" removes_a_user; fi
+if has_kafka && has kcat; then check "kafka-configs: removes a user, who can then no longer authenticate" removes_a_user; fi
 
-shows_no_secret() { ! grep -E '(first|alice|former|wrong)-secret' "$work/err" "$work/out"; }
+shows_no_secret() { ! grep -E '(first|alice|former|wrong)-secret' "$work/broker.log"; }
 check "no password is in the broker's log" shows_no_secret
 finish

@@ -3,20 +3,17 @@
 # docs/operating/moving-from-kafka.md as written.
 #   RAFTLOG_KAFKA=FOLDER tests/interop/moving.sh BROKER CLI [KILLS]
 set -u
-here=$(cd "$(dirname "$0")" && pwd)
-. "$here/../programs/common.sh"
-. "$here/kafka.sh"
-broker=$(realpath "$broker") cli=$(realpath "${2:?name the CLI: raftlog}") kills=${3:-20} kafka=${RAFTLOG_KAFKA:-}
-page=$here/../../docs/operating/moving-from-kafka.md
+broker=$(realpath "${1:?usage: moving.sh BROKER CLI [KILLS]}") cli=$(realpath "${2:?name the CLI: raftlog}") kills=${3:-20}
+. "$(dirname "$0")/kafka.sh"
+page=$repository/docs/operating/moving-from-kafka.md
 needs jq kcat openssl python3
-has_kafka || { skip "everything: needs Java and RAFTLOG_KAFKA"; finish; }
-trap 'kill -9 $(jobs -p) 2>/dev/null; wait 2>/dev/null; rm -rf "$work"' EXIT
+needs_kafka
 cd "$work" || exit
 unset "${!RAFTLOG_@}"
 export XDG_CONFIG_HOME=$work XDG_STATE_HOME=$work RAFTLOG_PASSWORD_MIRROR=mirror-secret RAFTLOG_PASSWORD_BILLING=billing-secret
 echo "$RAFTLOG_PASSWORD_MIRROR" >mirror.password
-read -r -a ports < <(free_ports 12)
-old=127.0.0.1:${ports[9]} secured=127.0.0.1:${ports[10]} new=127.0.0.1:${ports[0]},127.0.0.1:${ports[1]},127.0.0.1:${ports[2]}
+read -r -a kafka_ports < <(free_ports 3)
+old=127.0.0.1:${kafka_ports[0]} secured=127.0.0.1:${kafka_ports[1]}
 codecs=(none gzip snappy lz4 zstd) protocols=(classic consumer)
 
 raftlog() { timeout 180 "$cli" "$@" --yes; }
@@ -25,7 +22,7 @@ has_problem() { gives "any(.items[].problems[]; .code == \"$1\" and .resources =
 is_caught_up() { gives '.items[0] | .state == "copying" and .lag == 0' mirror status --profile new; }
 
 # with_addresses: replaces the page's example addresses.
-with_addresses() { sed "s/kafka-1:9092/$1/; s/raftlog-1:9092/$new/; s/raftlog-1:9644/127.0.0.1:${ports[6]}/"; }
+with_addresses() { sed "s/kafka-1:9092/$1/; s/raftlog-1:9092/$new/; s/raftlog-1:9644/127.0.0.1:${admin_ports[1]}/"; }
 
 # follow HEADING: runs the shell blocks of the page's section, and stops at the first failure.
 follow() {
@@ -35,16 +32,10 @@ follow() {
   while read -r line; do echo "\$ $line" && eval "$line" </dev/null || return; done <section.sh
 }
 
-launch() {
-  "$broker" --set node.id="$1" --set listeners.0.port="${ports[$1 - 1]}" --set admin.port="${ports[$1 + 5]}" >"$1.log" 2>&1 &
-  pids[$1]=$!
-}
-
 start_source() {
   openssl req -x509 -newkey rsa:2048 -noenc -days 2 -subj /CN=127.0.0.1 -addext subjectAltName=IP:127.0.0.1 -keyout kafka.pem -out kafka-ca.crt 2>/dev/null
   cat kafka-ca.crt >>kafka.pem
-  quiet_kafka
-  local controller=127.0.0.1:${ports[11]}
+  local controller=127.0.0.1:${kafka_ports[2]}
   kafka_address=$old
   start_kafka "listeners=PLAINTEXT://$old,SASL_SSL://$secured,CONTROLLER://$controller" "advertised.listeners=PLAINTEXT://$old,SASL_SSL://$secured" \
     "controller.quorum.voters=1@$controller" listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL \
@@ -56,16 +47,14 @@ start_source() {
 }
 
 start_target() {
+  plan_cluster
+  new=$bootstrap
   cat >broker.yaml <<END
-node: { dataDir: "data-{node.id}" }
-cluster: { seeds: "1@127.0.0.1:${ports[3]},2@127.0.0.1:${ports[4]},3@127.0.0.1:${ports[5]}" }
 listeners: [{ address: 127.0.0.1 }]
 security: { authorizer: acl, superUsers: ["User:ANONYMOUS"] }
 END
   sed 's/^   //' "$page" | block yaml /dev/stdin | with_addresses "$secured" >>broker.yaml
-  local id
-  for id in 1 2 3; do launch $id; done
-  for id in 1 2 3; do await_broker "${pids[id]}" $id.log; done
+  start_nodes 1 2 3
 }
 
 # records SERVERS TOPIC ISOLATION: prints every field of every record, as librdkafka reads them.
@@ -86,11 +75,11 @@ is_compacted() { echo "filler:$SECONDS" | kcat -P -b "$old" -t prices -K: && [ "
 
 # open_transaction TOPIC: leaves a transaction of the id "open" at the source.
 open_transaction() {
-  become_tool org.apache.kafka.tools.ProducerPerformance --topic "$1" --num-records 10000 --record-size 10 --throughput 20 --transactional-id open \
-    --transaction-duration-ms 600000 --producer-props bootstrap.servers="$old" transaction.timeout.ms=600000 >/dev/null &
+  launch producer become_tool org.apache.kafka.tools.ProducerPerformance --topic "$1" --num-records 10000 --record-size 10 --throughput 20 --transactional-id open \
+    --transaction-duration-ms 600000 --producer-props bootstrap.servers="$old" transaction.timeout.ms=600000
   soon gives '[.items[].transactionalId] | index("open")' txn list --topic "$1" --profile old
   local status=$?
-  kill -9 $!
+  crash producer
   return $status
 }
 
@@ -134,21 +123,20 @@ has_read_everything_once() {
 # An idempotent producer writes throughout. Every fifth kill is Kafka's, which takes longest to restart.
 kill_brokers() {
   local n id
-  become_tool org.apache.kafka.tools.ProducerPerformance --topic stream --num-records 100000000 --record-size 100 --throughput 500 \
-    --producer-props bootstrap.servers="$old" compression.type=lz4 >/dev/null &
-  local producer=$!
+  launch producer become_tool org.apache.kafka.tools.ProducerPerformance --topic stream --num-records 100000000 --record-size 100 --throughput 500 \
+    --producer-props bootstrap.servers="$old" compression.type=lz4
   for n in $(seq "$kills"); do
     if [ $((n % 5)) = 0 ]; then
-      kill -9 "$kafka_pid" && wait "$kafka_pid"
-      launch_kafka || return
+      crash kafka
+      restart_kafka || return
     else
       id=$((n % 3 + 1))
-      kill -9 "${pids[id]}" && wait "${pids[id]}"
-      launch $id && await_broker "${pids[id]}" $id.log
+      crash "broker-$id"
+      start_nodes "$id" || return
     fi
     soon gives '.items[0].state == "copying"' mirror status --profile new || return
   done
-  kill -9 $producer
+  crash producer
   soon is_caught_up
 }
 
@@ -156,7 +144,7 @@ kill_brokers() {
 copies_under_a_quota() {
   raftlog quota set --client-id raftlog-mirror consumer_byte_rate=200KiB --profile old && raftlog topic create throttled --profile old &&
     head -c 4500000 /dev/urandom | base64 -w 10000 | kcat -P -b "$old" -t throttled -X batch.size=50000 && soon is_equal throttled &&
-    ! grep UNKNOWN_SERVER_ERROR ./?.log && raftlog quota unset --client-id raftlog-mirror consumer_byte_rate --profile old
+    ! grep UNKNOWN_SERVER_ERROR broker-?.log && raftlog quota unset --client-id raftlog-mirror consumer_byte_rate --profile old
 }
 
 promotes_quickly() {
@@ -176,8 +164,8 @@ stops_at_a_recreated_topic() {
 
 # Kafka cuts its log at the torn batch when it starts, and then appends other records.
 stops_at_a_truncated_log() {
-  kill -9 "$kafka_pid" && wait "$kafka_pid"
-  truncate -s -1 kafka/logs/trimmed-0/*.log && launch_kafka && soon gives .item topic describe trimmed --profile old && seq 5 | kcat -P -b "$old" -t trimmed || return
+  crash kafka
+  truncate -s -1 kafka/logs/trimmed-0/*.log && restart_kafka && soon gives .item topic describe trimmed --profile old && seq 5 | kcat -P -b "$old" -t trimmed || return
   local start=$SECONDS
   soon has_problem diverged trimmed-0 && [ $((SECONDS - start)) -lt 30 ] &&
     gives 'any(.item.causes[]; .code == "mirrorFailed")' explain partition trimmed-0 --profile new &&
@@ -203,8 +191,8 @@ exports_the_same() {
     raftlog cluster export -b "$servers" | diff kafka.yaml - && gives '.items == []' cluster apply kafka.yaml -b "$servers"
 }
 
-start_source || { fail "Kafka starts" kafka/out; finish; }
-start_target
+require "Kafka starts" start_source
+require "the brokers start" start_target
 check "the profiles" follow "# Moving from Kafka"
 check "Kafka has plain, compacted, trimmed and transactional topics in every codec" fill
 check "the groups read a part at the source" consume "$old" 400
@@ -229,7 +217,6 @@ seq 10 | sed 's/.*/new&:order new &/' | raftlog produce orders -f '%k:%v' --prof
 check "The way back" follow "## The way back"
 check "Kafka has the new records" is_equal orders
 
-"$broker" --set node.dataDir=empty --set cluster.seeds= --set listeners.0.port=0 --set admin.port=0 >empty.log 2>&1 &
-await_broker $! empty.log
+require "an empty broker starts" start_broker
 check "an export of Kafka, applied to an empty RaftLog, exports the same file" exports_the_same
 finish

@@ -1,32 +1,18 @@
 #!/usr/bin/env bash
 # Tests that kafka-acls adds, lists and removes ACLs, and that changes apply to Kafka's clients immediately.
 #   tests/interop/permissions.sh BROKER [KAFKA]
-# BROKER is the executable; KAFKA a folder with Kafka's jars in libs/.
+# BROKER is the executable; KAFKA (or RAFTLOG_KAFKA) a folder with Kafka's jars in libs/.
 set -u
 broker=${1:?usage: permissions.sh BROKER [KAFKA]}
 kafka=${2:-}
-here=$(cd "$(dirname "$0")" && pwd)
-. "$here/lib.sh"
-. "$here/kafka.sh"
-work=$(mktemp -d)
-pid=
-trap '[ -z "$pid" ] || { kill "$pid" 2>/dev/null; wait "$pid" 2>/dev/null; }; rm -rf "$work"' EXIT
-if ! has_kafka || ! command -v kcat >/dev/null; then
-  skip "permissions" "needs kcat, Java, and a folder with Kafka's libs/"
-  finish
-  exit
-fi
+. "$(dirname "$0")/kafka.sh"
+needs_kafka
+needs kcat
 
-"$broker" --set node.dataDir="$work/data" --set listeners.0.port=0 --set admin.port=0 \
+require "the broker starts" start_broker \
   --set listeners.0.security=saslPlaintext --set listeners.0.sasl.mechanisms=SCRAM-SHA-256 \
-  --set security.administrator.name=admin --set security.administrator.password=admin-secret --set security.authorizer=acl >"$work/out" 2>"$work/err" &
-pid=$!
-if ! await_broker "$pid" "$work/out" "$work/err"; then
-  echo "0 passed, 1 failed, 0 skipped"
-  exit 1
-fi
-bootstrap=127.0.0.1:$port
-quiet_kafka
+  --set security.administrator.name=admin --set security.administrator.password=admin-secret --set security.authorizer=acl
+bootstrap=$servers
 printf '%s\n' security.protocol=SASL_PLAINTEXT sasl.mechanism=SCRAM-SHA-256 \
   'sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="admin" password="admin-secret";' >"$work/admin.properties"
 

@@ -2,21 +2,15 @@
 # Runs the interop suites over TLS with SCRAM and ACLs. Each client is a separate user with only the ACLs it needs.
 #   tests/interop/secure.sh BROKER KAFKA [RECORDS]
 # BROKER is the executable; KAFKA is a directory with Kafka's jars in libs/. Kafka's tools create the users.
+# The solution has to be built (`dotnet build -c Release`).
 set -u
 broker=${1:?usage: secure.sh BROKER KAFKA [RECORDS]}
 kafka=${2:-}
 records=${3:-1000}
-here=$(cd "$(dirname "$0")" && pwd)
-. "$here/lib.sh"
-. "$here/kafka.sh"
-if ! has_kafka || ! command -v openssl >/dev/null; then
-  skip "clients with a login and permissions" "no folder with Kafka's libs/ was given, or Java or openssl is missing"
-  finish
-  exit
-fi
-work=$(mktemp -d)
-quiet_kafka
-make_certificate "$work"
+. "$(dirname "$0")/kafka.sh"
+needs_kafka
+needs openssl
+require "the certificate is made" make_certificate
 
 login() { # NAME : writes a user's client credentials; the password is the name plus a suffix
   mkdir -p "$work/$1"
@@ -29,16 +23,10 @@ login() { # NAME : writes a user's client credentials; the password is the name 
 }
 
 login admin
-"$broker" --set node.dataDir="$work/data" --set listeners.0.port=0 --set admin.port=0 --set logging.level=warn --set listeners.0.security=saslTls \
+require "the broker starts" start_broker --set logging.level=warn --set listeners.0.security=saslTls \
   --set listeners.0.tls.certificate="$work/ca.crt" --set listeners.0.tls.key="$work/broker.key" --set security.authorizer=acl \
-  --set security.administrator.name=admin --set security.administrator.passwordFile="$work/admin/password" >"$work/out" 2>"$work/err" &
-pid=$!
-trap 'kill "$pid" 2>/dev/null; wait "$pid" 2>/dev/null; rm -rf "$work"' EXIT
-if ! await_broker "$pid" "$work/out" "$work/err"; then
-  echo "0 passed, 1 failed, 0 skipped"
-  exit 1
-fi
-bootstrap=127.0.0.1:$port
+  --set security.administrator.name=admin --set security.administrator.passwordFile="$work/admin/password"
+bootstrap=$servers
 
 as() { # USER COMMAND...
   local user=$1
@@ -55,18 +43,6 @@ allow() { # USER ARGUMENT... : adds an ACL with kafka-acls
   local user=$1
   shift
   as admin tool org.apache.kafka.tools.AclCommand --bootstrap-server "$bootstrap" --add --force --allow-principal "User:$user" "$@"
-}
-
-suites() {
-  as kcat bash "$here/kcat.sh" "$bootstrap" "$records"
-  as python /usr/bin/python3 "$here/kafka_python.py" "$bootstrap" "$records" || true
-  if [ -d "$here/kafkajs/node_modules/kafkajs" ]; then
-    (cd "$here/kafkajs" && as kafkajs node run.js "$bootstrap" "$records")
-  else
-    printf '%s\n' "skip kafkajs: not installed (npm install in tests/interop/kafkajs)" "0 passed, 0 failed, 1 skipped"
-  fi
-  RAFTLOG_KAFKA=$kafka as exchange dotnet run -c Release --project "$here/../RaftLog.Exchange" -- "$bootstrap" "$here"
-  as tools bash "$here/kafka_tools.sh" "$bootstrap" "$kafka"
 }
 
 allow_what_the_suites_need() {
@@ -88,6 +64,9 @@ allow_what_the_suites_need() {
 }
 
 check "kafka-configs and kafka-acls: each client gets a user with what its suite needs" allow_what_the_suites_need
-suites 2>&1 | tee "$work/suites"
-finish | tee -a "$work/suites"
-add_up 6 "$work/suites"
+as kcat include kcat bash "$interop/kcat.sh" "$bootstrap" "$records"
+as python include kafka-python /usr/bin/python3 "$interop/kafka_python.py" "$bootstrap" "$records"
+as kafkajs kafkajs_suite "$bootstrap" "$records"
+RAFTLOG_KAFKA=$kafka as exchange include exchange exchange "$bootstrap"
+as tools include kafka-tools bash "$interop/kafka_tools.sh" "$bootstrap" "$kafka"
+finish

@@ -3,21 +3,15 @@
 #   tests/interop/shares.sh BROKER [RECORDS]
 # RAFTLOG_KAFKA names a folder with Kafka's jars in libs/.
 set -u
-broker=${1:?usage: shares.sh BROKER [RECORDS]} records=${2:-20000} kafka=${RAFTLOG_KAFKA:-}
-. "$(dirname "$0")/lib.sh"
+broker=${1:?usage: shares.sh BROKER [RECORDS]} records=${2:-20000}
 . "$(dirname "$0")/kafka.sh"
-has_kafka || { skip "share groups" "needs Java, and Kafka's jars in RAFTLOG_KAFKA"; finish; exit; }
-work=$(mktemp -d)
-quiet_kafka
-"$broker" --set node.dataDir="$work/data" --set listeners.0.port=0 --set admin.port=0 --set topicDefaults.num.partitions=3 >"$work/out" 2>"$work/err" &
-pid=$!
-trap 'kill "$pid"; wait "$pid"; rm -rf "$work"' EXIT
-await_broker "$pid" "$work/out" "$work/err" || exit 1
+needs_kafka
+require "the broker starts" start_broker --set topicDefaults.num.partitions=3
 
-run() { tool "org.apache.kafka.tools.$1" --bootstrap-server "127.0.0.1:$port" "${@:2}"; }
-configs() { tool kafka.admin.ConfigCommand --bootstrap-server "127.0.0.1:$port" --entity-type groups "$@"; }
+run() { tool "org.apache.kafka.tools.$1" --bootstrap-server "$servers" "${@:2}"; }
+configs() { tool kafka.admin.ConfigCommand --bootstrap-server "$servers" --entity-type groups "$@"; }
 groups() { run consumer.group.ShareGroupCommand "$@"; }
-metrics() { curl -sf --noproxy '*' "http://127.0.0.1:$(sed -n 's/^RaftLog is ready.* admin=[^ ]*:\([0-9]*\).*/\1/p' "$work/out")/metrics"; }
+metrics() { curl -sf --noproxy '*' "http://127.0.0.1:${admin_url##*:}/metrics"; }
 
 check "kafka-producer-perf-test" expect "^$records records sent" run ProducerPerformance --topic jobs --num-records "$records" --record-size 20 --throughput -1
 check "kafka-configs --alter" configs --entity-name workers --alter --add-config 'share.auto.offset.reset=earliest,raftlog.share.retry.backoff.ms=[10,20]'

@@ -2,38 +2,21 @@
 # Tests SASL/OAUTHBEARER over TLS: Kafka's clients get tokens from a local issuer, and the broker validates them against
 # the issuer's keys.
 #   tests/interop/tokens.sh BROKER [KAFKA]
-# BROKER is the executable; KAFKA a folder with Kafka's jars in libs/.
+# BROKER is the executable; KAFKA (or RAFTLOG_KAFKA) a folder with Kafka's jars in libs/.
 set -u
 broker=${1:?usage: tokens.sh BROKER [KAFKA]}
 kafka=${2:-}
-here=$(cd "$(dirname "$0")" && pwd)
-. "$here/lib.sh"
-. "$here/kafka.sh"
-. "$here/attempts.sh"
-if ! command -v openssl >/dev/null; then
-  skip "logins by token" "openssl is not installed"
-  finish
-  exit
-fi
-work=$(mktemp -d)
-make_certificate "$work"
-quiet_kafka
-/usr/bin/python3 "$here/issuer.py" "$work" &
-issuer_pid=$!
-pid=
-trap 'kill $pid "$issuer_pid" 2>/dev/null; wait 2>/dev/null; rm -rf "$work"' EXIT
-for _ in $(seq 1 300); do [ -f "$work/address" ] && break; sleep 0.1; done
-issuer=$(cat "$work/address") || exit 1
-"$broker" --set node.dataDir="$work/data" --set listeners.0.port=0 --set admin.port=0 --set listeners.0.security=saslTls \
+. "$(dirname "$0")/attempts.sh"
+needs openssl
+require "the certificate is made" make_certificate
+launch issuer /usr/bin/python3 "$interop/issuer.py" "$work"
+require "the issuer starts" await issuer test -f "$work/address"
+issuer=$(<"$work/address")
+require "the broker starts" start_broker --set listeners.0.security=saslTls \
   --set listeners.0.address=127.0.0.1 --set listeners.0.tls.certificate="$work/ca.crt" --set listeners.0.tls.key="$work/broker.key" \
   --set listeners.0.sasl.mechanisms=OAUTHBEARER --set listeners.0.sasl.oauth.issuer=https://issuer.test \
-  --set listeners.0.sasl.oauth.audience=raftlog --set listeners.0.sasl.oauth.jwksUrl="$issuer/keys" >"$work/out" 2>"$work/err" &
-pid=$!
-if ! await_broker "$pid" "$work/out" "$work/err"; then
-  echo "0 passed, 1 failed, 0 skipped"
-  exit 1
-fi
-bootstrap=127.0.0.1:$port
+  --set listeners.0.sasl.oauth.audience=raftlog --set listeners.0.sasl.oauth.jwksUrl="$issuer/keys"
+bootstrap=$servers
 
 refusal_of() { # CLIENT
   case $1 in
@@ -61,13 +44,13 @@ an_unsigned_token_is_refused() {
   expect invalid_token cat "$work/refused"
 }
 
-if command -v kcat >/dev/null; then
+if has kcat; then
   check "kcat: an unsigned token is refused" an_unsigned_token_is_refused
   skip "kcat with a good and an expired token" "Debian's is built without OIDC, and has no other way to take a signed token"
 else
   skip "tokens of kcat" "kcat is not installed"
 fi
 
-shows_no_token() { ! grep -E 'eyJ[A-Za-z0-9_-]{10}' "$work/err" "$work/out"; }
+shows_no_token() { ! grep -E 'eyJ[A-Za-z0-9_-]{10}' "$work/broker.log"; }
 check "no token is in the broker's log" shows_no_token
 finish

@@ -5,8 +5,7 @@
 # tools listed in docs/operating/installing.md.
 # Requires qemu-user, and downloads arm64 libraries from apt's repositories. Installs nothing on this machine.
 set -u
-. "$(dirname "$0")/common.sh" raftlog-broker
-repository=$(cd "$(dirname "$0")/../.." && pwd)
+. "$(dirname "$0")/../lib.sh"
 packages=$work/packages
 needs qemu-aarch64 apt-get dpkg-deb readelf python3
 given=()
@@ -24,28 +23,22 @@ fetch_libraries() (
   for library in *.deb; do dpkg-deb --extract "$library" "$QEMU_LD_PREFIX" || return; done
   [ -e "$QEMU_LD_PREFIX/lib" ] || ln -s usr/lib "$QEMU_LD_PREFIX/lib"
 )
-if ! fetch_libraries >"$work/fetched" 2>&1; then
-  skip "everything: apt has no libc6 and libssl3 for arm64: $(tail -1 "$work/fetched")"
-  finish
-fi
+fetch_libraries >"$work/fetched" 2>&1 || skip_suite "apt has no libc6 and libssl3 for arm64: $(tail -1 "$work/fetched")"
 
 check "the packages are made" bash "$repository/clients/packing/pack.sh" --arm64 "${given[@]}" "$packages"
-[ "$failed" -eq 0 ] || finish
+exit_if_failed
 mkdir "$work/archive" && cd "$work/archive" || exit 1
 tar -xf "$packages"/*-linux-arm64.tar.gz --strip-components=1
 dpkg-deb --extract "$packages"/*_arm64.deb "$work/deb"
 export XDG_CONFIG_HOME=$work/settings
 unset "${!RAFTLOG_@}"
 
-# start FOLDER: starts FOLDER's broker on the shared data directory and sets $pid. raftlog then runs FOLDER's CLI.
+# start FOLDER: starts FOLDER's broker on the shared data directory. raftlog then runs FOLDER's CLI.
 start() {
   programs=$1
-  : >"$work/broker"
-  qemu-aarch64 "$programs/raftlog-broker" --set listeners.0.port=0 --set admin.port=0 >"$work/broker" 2>&1 &
-  pid=$!
-  await_broker "$pid" "$work/broker"
+  launch broker qemu-aarch64 "$programs/raftlog-broker" "${any_ports[@]}"
+  require "the broker starts" await_broker broker
 }
-stop() { kill "$pid" && wait "$pid"; }
 raftlog() { timeout 120 qemu-aarch64 "$programs/raftlog" -b "$servers" --timeout 60s "$@"; }
 
 codecs=(none gzip snappy lz4 zstd)
@@ -64,13 +57,12 @@ kcat_agrees() {
 check "archive: the notices name .NET for arm64, and no other" test "$(grep -oP 'App\.Runtime\S*\.\Klinux-\w+' THIRD-PARTY-NOTICES.txt | sort -u)" = linux-arm64
 start .
 for codec in "${codecs[@]}"; do check "archive: produce and consume, compression $codec" round_trip "$codec"; done
-if command -v kcat >/dev/null; then check "archive: kcat reads the same, and checks the checksums" kcat_agrees; else skip "kcat is missing"; fi
-kill -KILL "$pid"
-wait "$pid" 2>/dev/null
+if has kcat; then check "archive: kcat reads the same, and checks the checksums" kcat_agrees; else skip "archive: kcat reads the same" "kcat is missing"; fi
+crash broker
 start .
 check "archive: the records are there after kill -9" all_are_there
-check "archive: SIGTERM ends it with code 0" stop
+check "archive: SIGTERM ends it with code 0" stop broker
 start "$work/deb/usr/bin"
 check "deb: its programs find the records, too" reads_back zstd
-stop
+stop broker
 finish

@@ -3,25 +3,23 @@
 # limitations. The commands themselves are tested in tests/RaftLog.Cli.Tests.
 #   command.sh RAFTLOG
 # RAFTLOG is the executable (`dotnet publish clients/RaftLog.Cli -c Release -o DIR` makes DIR/raftlog).
-. "$(dirname "$0")/common.sh" "${1:?name the executable: raftlog}"
-PATH=$(cd "$(dirname "$1")" && pwd):$PATH
+. "$(dirname "$0")/../lib.sh"
+PATH=$(cd "$(dirname "${1:?usage: command.sh RAFTLOG}")" && pwd):$PATH
 export XDG_CONFIG_HOME=$work/config XDG_DATA_HOME=$work/share XDG_CACHE_HOME=$work/cache POWERSHELL_TELEMETRY_OPTOUT=1 POWERSHELL_UPDATECHECK=Off
 cd "$work" || exit 1
 
-raftlog dev --port 0 --admin-port 0 -o jsonl >dev.out 2>dev.err &
-dev=$!
-if ! await $dev dev.out '"consoleUrl":.*}$'; then
-  fail "dev starts" dev.err
-  finish
-fi
+# raftlog_to FILE WORD...: keeps stdout apart from the log.
+raftlog_to() { exec raftlog "${@:2}" >"$1"; }
+
+launch dev raftlog_to dev.out dev --port 0 --admin-port 0 -o jsonl
+require "dev starts" await dev grep -qs '"consoleUrl":.*}$' dev.out
 told() { sed "s/.*\"$1\":\"\([^\"]*\)\".*/\1/" dev.out; }
 servers=$(told bootstrapServers) console=$(told consoleUrl)
 export RAFTLOG_BOOTSTRAP_SERVERS=$servers RAFTLOG_ADMIN_URL=$console
 
-# ends PID CODE: sends SIGTERM and asserts that the process exits with CODE.
+# ends NAME CODE: sends SIGTERM and asserts that the process exits with CODE.
 ends() {
-  kill -TERM "$1"
-  wait "$1"
+  stop "$1"
   [ $? = "$2" ]
 }
 
@@ -33,12 +31,13 @@ disk_is_full() {
   [ $? = 1 ]
 }
 interrupted() {
-  raftlog consume numbers --from -1 -o json >interrupted &
-  await $! interrupted 100000 && ends $! 130 && [ "$(tail -1 interrupted)" = "}" ]
+  launch consumer raftlog_to interrupted consume numbers --from -1 -o json
+  await consumer grep -qs 100000 interrupted && ends consumer 130 && [ "$(tail -1 interrupted)" = "}" ]
 }
 outlives_its_terminal() {
-  raftlog broker run --set node.dataDir=:memory: --set listeners.0.port=0 --set admin.port=0 >broker 2>&1 &
-  await $! broker '^RaftLog is ready' && kill -HUP $! && raftlog topic list -b "$(sed -n 's/^RaftLog is ready: kafka=\([^ ]*\) .*/\1/p' broker)" && ends $! 0
+  local servers
+  launch broker raftlog broker run --set node.dataDir=:memory: "${any_ports[@]}"
+  await_broker broker && kill -HUP "${pids[broker]}" && raftlog topic list -b "$servers" && ends broker 0
 }
 
 check "records go through pipes" round_trip
@@ -87,7 +86,7 @@ tab_in_pwsh() {
 in_pwsh() { tab_in_pwsh "$line"; }
 completes() { diff <("in_$1") <(echo numbers); }
 for shell in bash zsh fish pwsh; do
-  if command -v $shell >/dev/null; then check "$shell completes a topic" completes $shell; else skip "completion: $shell is missing"; fi
+  if has $shell; then check "$shell completes a topic" completes $shell; else skip "completion" "$shell is missing"; fi
 done
 
 # PowerShell passes the completer a syntax tree; the other shells pass words.
@@ -100,8 +99,8 @@ pwsh_reads_lines() {
     "$raftlog consume ^ -n 1" "$raftlog consume 'num" "$raftlog consume \"num^\"" "$raftlog -b $servers,$servers consume num" \
     "$raftlog produce --key 'two words' num" "$raftlog group describe bill")
 }
-if command -v pwsh >/dev/null; then check "pwsh completes verbs, options and quoted words, and offers no name that needs quotes" pwsh_reads_lines; fi
+if has pwsh; then check "pwsh completes verbs, options and quoted words, and offers no name that needs quotes" pwsh_reads_lines; fi
 
-check "dev stops at SIGTERM" ends $dev 0
+check "dev stops at SIGTERM" ends dev 0
 check "what it leaves is sound" prints '^ *state: "?sound' broker storage verify .raftlog/node-1 -o yaml
 finish

@@ -5,8 +5,7 @@
 # PACKAGE is the .deb, .tar.gz or .nupkg. By default, the .NET tool is packed. Requires Node.js and Chromium, like
 # tests/console/run.sh.
 set -u
-. "$(dirname "$0")/common.sh" raftlog
-repository=$(cd "$(dirname "$0")/../.." && pwd)
+. "$(dirname "$0")/../lib.sh"
 browsing=$repository/tests/console
 chromium=${RAFTLOG_CHROMIUM:-$(command -v chromium || command -v chromium-browser || command -v google-chrome || echo chromium)}
 needs node npm "$chromium"
@@ -20,13 +19,12 @@ if [ $# -eq 0 ]; then
   check "the tool is packed" dotnet pack "$repository/clients/RaftLog.Cli" -o "$work/artifacts" -v q
   set -- "$work"/artifacts/*.nupkg
 fi
-[ "$failed" -eq 0 ] || finish
+exit_if_failed
 
 # The README's commands use the default ports, which are always free in a private network namespace.
-# shellcheck disable=SC2016
-alone=(unshare --map-root-user --net sh -c 'ip link set lo up && exec "$@"' -) ports=()
+alone=("$isolated") ports=()
 if ! "${alone[@]}" true 2>/dev/null; then
-  skip "the usual ports: takes namespaces and ip"
+  skip "the usual ports" "needs unshare, ip and user namespaces"
   alone=() ports=(--port 0 --admin-port 0)
 fi
 

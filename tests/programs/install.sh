@@ -6,10 +6,9 @@
 # The programs of the client packages also run on .NET 8, if `dotnet` has that runtime or RAFTLOG_DOTNET8 names a
 # `dotnet` executable that has it.
 set -u
-. "$(dirname "$0")/common.sh"
-broker=$(realpath "$broker")
+broker=$(realpath "${1:?usage: install.sh BROKER}")
+. "$(dirname "$0")/../lib.sh"
 needs_isolation
-repository=$(cd "$(dirname "$0")/../.." && pwd)
 clone=$work/clone
 packages="RaftLog.Aspire.Hosting RaftLog.Broker.Hosting RaftLog.Client RaftLog.Client.Hosting RaftLog.Testing"
 packages+=" $(echo RaftLog.Client.SchemaRegistry{,.Avro,.Json,.Protobuf})"
@@ -54,7 +53,7 @@ END
   fi
   if [ $framework = net8.0 ] && ! "$runner" --list-runtimes | grep -q '^Microsoft.NETCore.App 8\.'; then
     pass "the program of $package, from $2: builds"
-    skip "the program of $package, from $2: no .NET 8 runtime. Install one, or set RAFTLOG_DOTNET8"
+    skip "the program of $package, from $2" "no .NET 8 runtime. Install one, or set RAFTLOG_DOTNET8"
     return
   fi
   local surroundings=(--broker "$broker" "$work/$2/data")
@@ -65,27 +64,22 @@ END
 # app_host NAME FOLDER: runs Aspire's example, which starts the project ../Shop. Only the dashboard shows that project's
 # output, so it writes a file.
 app_host() {
-  local shop=$2/../Shop pid
+  local shop=$2/../Shop
   dotnet new console -o "$shop" >/dev/null
   echo 'File.WriteAllText("servers", Environment.GetEnvironmentVariable("ConnectionStrings__kafka"));' >"$shop/Program.cs"
   # These are the dashboard's settings in the launch profile of an app host.
-  env -C "$2" ASPNETCORE_URLS=http://localhost:15888 ASPIRE_DASHBOARD_OTLP_ENDPOINT_URL=http://localhost:15889 \
-    ASPIRE_ALLOW_UNSECURED_TRANSPORT=true "$isolated" dotnet out/Program.dll >"$work/printed" 2>&1 </dev/null &
-  pid=$!
-  if soon grep -q '^127.0.0.1:' "$shop/servers"; then pass "$1"; else fail "$1" "$work/printed"; fi
-  kill "$pid" 2>/dev/null
-  wait "$pid" 2>/dev/null
+  launch app-host env -C "$2" ASPNETCORE_URLS=http://localhost:15888 ASPIRE_DASHBOARD_OTLP_ENDPOINT_URL=http://localhost:15889 \
+    ASPIRE_ALLOW_UNSECURED_TRANSPORT=true "$isolated" dotnet out/Program.dll
+  check "$1" await app-host grep -qs '^127.0.0.1:' "$shop/servers"
+  stop app-host 2>/dev/null
 }
 
 git clone -q "$repository" "$clone"
-if ! dotnet pack "$clone" -o "$work/packages" -p:Version="$version" -v q >"$work/pack" 2>&1; then
-  fail "dotnet pack" "$work/pack"
-  finish
-fi
+require "dotnet pack" dotnet pack "$clone" -o "$work/packages" -p:Version="$version" -v q
 
 # The tool is installed by packages.sh.
 { echo "RaftLog.Cli.$version.nupkg" && for package in $packages; do printf '%s\n' "$package.$version.nupkg" "$package.$version.snupkg"; done; } | sort >"$work/wanted"
-ls "$work/packages" | sort | diff "$work/wanted" - >"$work/diff" && pass "dotnet pack makes the packages and nothing else" || fail "dotnet pack makes the packages and nothing else" "$work/diff"
+check "dotnet pack makes the packages and nothing else" diff "$work/wanted" <(find "$work/packages" -mindepth 1 -printf '%P\n' | sort)
 
 # Packing already restored the dependencies, so the only sources are the global packages folder and the new packages.
 # All are installed into a separate folder.
@@ -99,9 +93,8 @@ cat >"$work/a-folder/nuget.config" <<END
 END
 for package in $packages; do program "$package" a-folder "<PackageReference Include=\"$package\" Version=\"$version\" />"; done
 
-twice=$(cd "$work/installed" && ls raftlog.*/*/lib/net10.0/*.dll | sed 's|.*/||' | sort | uniq -d)
-echo "$twice" >"$work/twice"
-[ -z "$twice" ] && pass "each assembly is in one package" || fail "each assembly is in one package" "$work/twice"
+has_no_assembly_twice() { ! basename -a "$work"/installed/raftlog.*/*/lib/net10.0/*.dll | sort | uniq -d | grep .; }
+check "each assembly is in one package" has_no_assembly_twice
 
 # For .NET 8 the Generic Host needs packages that the packing did not restore, so the usual registries stay.
 mkdir "$work/a-folder-on-net8"

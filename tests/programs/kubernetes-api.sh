@@ -3,7 +3,6 @@
 #   tests/programs/kubernetes-api.sh BROKER CLI
 # Needs git, and the programs of kubernetes-control-plane.sh.
 set -u
-. "$(dirname "$0")/kubernetes-common.sh"
 . "$(dirname "$0")/kubernetes-control-plane.sh"
 
 # RaftLog 0.2.0, and the last commit with chart 0.1.0.
@@ -252,7 +251,8 @@ check_manifest() {
   check "manifest: the earlier configuration is unchanged" diff <(echo "$config") <(kubectl get configmap raftlog -o yaml)
 }
 
-{ create_secrets && start_control_plane; } >"$work/setup" 2>&1 || { fail "the control plane starts" "$work/setup" && finish; }
+require "the secrets are created" create_secrets
+require "the control plane starts" start_control_plane
 check_installation
 check_scaling
 check_reinstallation
@@ -260,7 +260,7 @@ check_names
 check_rollouts
 for commit in "${earlier[@]}"; do
   mkdir "$work/$commit"
-  git -C "$docs/.." archive "$commit" docs/deploy | tar -x -C "$work/$commit" || { skip "upgrades: needs the repository's history" && finish; }
+  git -C "$docs/.." archive "$commit" docs/deploy | tar -x -C "$work/$commit" || skip_suite "the upgrades need the repository's history"
 done
 check_earlier_chart "${earlier[0]}" --set replicas=4
 check_earlier_chart "${earlier[1]}" --set replicas=4,serviceAccountName=default,objectStore.secret=raftlog-store,podLabels.team=data

@@ -1,12 +1,13 @@
 # Sourced by the Kubernetes suites: helpers that render the chart, query objects and read the manual.
-#   . kubernetes-common.sh BROKER CLI
-# Needs helm, jq and Debian's python3-yaml.
-. "$(dirname "$0")/common.sh" "${1:-}"
-cli=${2:?name the CLI: raftlog}
-docs=$(cd "$(dirname "$0")/../../docs" && pwd)
+# Reads the suite's arguments, BROKER and CLI. Needs helm, jq and Debian's python3-yaml.
+# shellcheck shell=bash
+# shellcheck disable=SC2034 # The suites read the variables.
+broker=${1:?name the broker: raftlog-broker} cli=${2:?name the CLI: raftlog}
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
+docs=$repository/docs
 chart=$docs/deploy/helm/raftlog manual=$docs/operating/kubernetes.md
 needs helm jq
-/usr/bin/python3 -c 'import yaml' 2>/dev/null || { skip "everything: python3-yaml is missing" && finish; }
+/usr/bin/python3 -c 'import yaml' 2>/dev/null || skip_suite "python3-yaml is missing"
 
 to_json() { /usr/bin/python3 -c 'import json, sys, yaml; json.dump([d for d in yaml.safe_load_all(sys.stdin) if d], sys.stdout)'; }
 template() { helm template raftlog "$chart" --namespace shop --kube-version 1.28.0 --set image.repository=raftlog "$@"; }
@@ -18,7 +19,7 @@ query() {
     def container: pod.containers[0]; def config: kind("ConfigMap").data["broker.yaml"]; '"$2" "$work/$1.json"
 }
 # code_block HEADING LANGUAGE: prints the first such block after a heading of the manual.
-code_block() { sed -n "/^#* $1/,\$p" "$manual" | sed "1,/^\`\`\`$2/d" | sed '/^```/,$d'; }
+code_block() { sed -n "/^#* $1/,\$p" "$manual" | block "$2" /dev/stdin; }
 
 code_block TLS yaml >"$work/values.yaml"
 code_block "Schema registry" yaml >"$work/registry.yaml"

@@ -1,11 +1,11 @@
-# Sourced after kubernetes-common.sh: a Kubernetes control plane on loopback. It has no nodes, so no container runs.
+# Sourced instead of kubernetes-common.sh: a Kubernetes control plane on loopback. It has no nodes, so no container runs.
+# shellcheck shell=bash
+. "$(dirname "${BASH_SOURCE[0]}")/kubernetes-common.sh"
 needs etcd kube-apiserver kube-controller-manager kubectl openssl
 
 # Helm and kubectl must reach only this API server.
 unset "${!HELM_@}" "${!KUBERNETES_@}"
 export HOME=$work KUBECONFIG=$work/kubeconfig
-# The API server exits slowly after etcd has gone.
-trap '{ kill -9 $(jobs -p); wait; } 2>/dev/null; rm -rf "$work"' EXIT
 
 start_control_plane() {
   local client peer api token
@@ -13,19 +13,19 @@ start_control_plane() {
   token=$(openssl rand -hex 16)
   echo "$token,admin,admin,system:masters" >"$work/tokens"
   openssl genrsa -out "$work/accounts.key" 2048 || return
-  etcd --data-dir "$work/etcd" --unsafe-no-fsync --listen-peer-urls "http://127.0.0.1:$peer" \
-    --listen-client-urls "http://127.0.0.1:$client" --advertise-client-urls "http://127.0.0.1:$client" >"$work/etcd.log" 2>&1 &
-  kube-apiserver --etcd-servers "http://127.0.0.1:$client" --bind-address 127.0.0.1 --secure-port "$api" --cert-dir "$work/certificates" \
+  launch etcd etcd --data-dir "$work/etcd" --unsafe-no-fsync --listen-peer-urls "http://127.0.0.1:$peer" \
+    --listen-client-urls "http://127.0.0.1:$client" --advertise-client-urls "http://127.0.0.1:$client"
+  launch api kube-apiserver --etcd-servers "http://127.0.0.1:$client" --bind-address 127.0.0.1 --secure-port "$api" --cert-dir "$work/certificates" \
     --advertise-address 127.0.0.1 --endpoint-reconciler-type none --service-cluster-ip-range 192.0.2.0/24 \
     --token-auth-file "$work/tokens" --authorization-mode RBAC --service-account-issuer test \
-    --service-account-key-file "$work/accounts.key" --service-account-signing-key-file "$work/accounts.key" >"$work/api.log" 2>&1 &
+    --service-account-key-file "$work/accounts.key" --service-account-signing-key-file "$work/accounts.key"
   kubectl config set-cluster test --server "https://127.0.0.1:$api" &&
     kubectl config set clusters.test.certificate-authority "$work/certificates/apiserver.crt" &&
     kubectl config set-credentials test --token "$token" &&
     kubectl config set-context test --cluster test --user test && kubectl config use-context test || return
   soon kubectl get --raw /readyz || { tail "$work/etcd.log" "$work/api.log" && return 1; }
-  kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false --kube-api-qps 200 \
-    --controllers statefulset,serviceaccount,disruption,garbagecollector,pvc-protection >"$work/controllers.log" 2>&1 &
+  launch controllers kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false --kube-api-qps 200 \
+    --controllers statefulset,serviceaccount,disruption,garbagecollector,pvc-protection
   kubectl create -f - <<'END' && kubectl wait --for condition=established crd/podmonitors.monitoring.coreos.com
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

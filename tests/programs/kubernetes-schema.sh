@@ -4,16 +4,16 @@
 # DIR is the chart by default. Needs jq.
 set -eu
 export LC_ALL=C
-. "$(dirname "$0")/common.sh"
+broker=${1:?usage: kubernetes-schema.sh BROKER CLI [DIR]}
 cli=${2:?name the CLI: raftlog}
-repository=$(cd "$(dirname "$0")/../.." && pwd)
+. "$(dirname "$0")/../lib.sh"
 target=${3:-$repository/docs/deploy/helm/raftlog}
 
 # A chart can read only its own files.
 cp "$repository/broker.schema.json" "$target"
 
 # The schema does not list Kafka's configs. So each section gets every broker and topic config, and the broker reports the wrong ones.
-start_broker
+start_broker --set logging.level=warn
 "$cli" -b "$servers" topic create sample >/dev/null
 { "$cli" -b "$servers" cluster config get --all -o json && "$cli" -b "$servers" topic config get sample --all -o json; } >"$work/configs"
 jq -r '.items[].name' "$work/configs" | sort -u >"$work/names"

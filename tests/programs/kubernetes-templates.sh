@@ -27,7 +27,7 @@ subchart() {
   helm template shop "$work/shop" --kube-version 1.28.0 --set raftlog.image.repository=raftlog "$@" | to_json >"$work/subchart.json"
 }
 
-create_secrets >"$work/setup" 2>&1 || { fail "the secrets are created" "$work/setup" && finish; }
+require "the secrets are created" create_secrets
 mkdir "$secrets/raftlog-inline" && for key in tiering.{accessKey,secretKey} security.administrator.password; do echo value >"$secrets/raftlog-inline/$key"; done
 echo 'config: { topicDefaults: { retention.ms: 604800000, retention.bytes: "9223372036854775807", segment.ms: 9007199254740991 } }' >"$work/retention.yaml"
 echo 'config: { topicDefaults: { retention.ms: 9223372036854775807 } }' >"$work/rounded.yaml"
@@ -77,7 +77,7 @@ check "helm template: empty keys" render empty-keys "${secure[@]}" -f "$work/emp
 check "helm template: empty strings as sections" render empty-strings "${secure[@]}" --set config.security=,config.cluster.listener=
 check "helm template: no hold" render unheld --set holdFormatLevel=false,config.cluster.holdFormatLevel=true
 check "helm template: the hold's value is absent, as with --reuse-values" render reused --set holdFormatLevel=null
-[ "$failed" -eq 0 ] || finish
+exit_if_failed
 
 for variant in manifest default tls secure nodeport other listeners s3 azure inline every; do
   check "the broker accepts the configuration: $variant" accepted $variant

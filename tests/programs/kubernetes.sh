@@ -11,7 +11,7 @@ if [ "${3:-}" != isolated ] && unshare --net --mount sh -c \
   exec unshare --net --mount bash "$0" "${1:-}" "${2:-}" isolated
 fi
 . "$(dirname "$0")/kubernetes-common.sh"
-[ "${3:-}" = isolated ] || { skip "pods: cannot create network namespaces" && finish; }
+[ "${3:-}" = isolated ] || skip_suite "cannot create network namespaces"
 needs nsenter kcat curl openssl
 
 check "the chart renders: defaults" render default
@@ -19,7 +19,7 @@ check "the chart renders: TLS" render tls --set tls.secret=raftlog-tls
 check "the chart renders: TLS and SASL" render secure "${secure[@]}" -f "$work/listeners.yaml" \
   --set 'config.security.superUsers={User:CN=billing}' --set listeners.oidc.sasl.oauth.jwksFile=/run/secrets/client-ca/jwks.json
 check "the chart renders: a limit for preStop" render limited --set safeRestartTimeoutSeconds=2
-[ "$failed" -eq 0 ] || finish
+exit_if_failed
 
 create_network() {
   local id
@@ -27,11 +27,10 @@ create_network() {
   echo "127.0.0.1 localhost" >"$work/hosts"
   for id in 0 1 2 3; do
     echo "192.0.2.1$id raftlog-$id.$domain raftlog-$id.raftlog-brokers kafka-$id.example.com" >>"$work/hosts"
-    unshare --net sh -c 'ip link set lo up && echo created && exec sleep 3600' >"$work/network-$id" 2>&1 &
-    networks[id]=$!
-    await $! "$work/network-$id" '^created$' &&
-      ip link add "pod$id" type veth peer name eth0 netns $! && ip link set "pod$id" master pods up &&
-      nsenter --target $! --net sh -c "ip address add 192.0.2.1$id/24 dev eth0 && ip link set eth0 up" || return
+    launch "network-$id" unshare --net sh -c 'ip link set lo up && echo created && exec sleep 3600'
+    await_line "network-$id" '^created$' &&
+      ip link add "pod$id" type veth peer name eth0 netns "${pids[network-$id]}" && ip link set "pod$id" master pods up &&
+      nsenter --target "${pids[network-$id]}" --net sh -c "ip address add 192.0.2.1$id/24 dev eth0 && ip link set eth0 up" || return
   done
   mount --bind "$work/hosts" /etc/hosts
 }
@@ -41,7 +40,7 @@ enter() {
   local variables zones=(a b c "")
   mapfile -t variables < <(query "$variant" 'container.env[] | "\(.name)=\(.value // .valueFrom.fieldRef.fieldPath)"' |
     sed "s#=metadata.*/pod-index.*#=$1#; s#=metadata.*/zone.*#=${zones[$1]}#" | localize "$work/$variant-$1")
-  entering=(nsenter --target "${networks[$1]}" --net env -i PATH="$work/bin" HOME="$work" "${runtime[@]}"
+  entering=(nsenter --target "${pids[network-$1]}" --net env -i PATH="$work/bin" HOME="$work" "${runtime[@]}"
     RAFTLOG_KAFKA_VARIABLES=true "${variables[@]}")
 }
 inside() { enter "$1" && timeout 120 "${entering[@]}" "${@:2}"; }
@@ -52,13 +51,13 @@ start_pod() {
   mapfile -t command < <(query "$variant" 'container.command[]' | localize "$root")
   [ "$variant" != previous ] || command[0]=$PREVIOUS_BROKER
   enter "$1"
-  "${entering[@]}" "${command[@]}" >"$root/log" 2>&1 &
-  pods[$1]=$!
+  launch "pod-$1" "${entering[@]}" "${command[@]}"
+  pods[$1]=pod-$1
 }
 
 # pre_stop ID [VARIANT]: runs the preStop hook in a pod.
 pre_stop() { inside "$1" sh -c "$(query "${2:-$variant}" 'container.lifecycle.preStop.exec.command[2]' | localize "$work/$variant-$1")"; }
-stop_pod() { pre_stop "$1" && kill "${pods[$1]}" && wait "${pods[$1]}" && unset "pods[$1]"; }
+stop_pod() { pre_stop "$1" && stop "pod-$1" && unset "pods[$1]"; }
 
 scale() {
   while [ ${#pods[@]} -lt "$1" ]; do start_pod ${#pods[@]}; done
@@ -76,7 +75,7 @@ probes_pass() {
   local id path
   for id in "${!pods[@]}"; do
     for path in $(query "$variant" 'container | (.startupProbe, .livenessProbe, .readinessProbe).httpGet.path'); do
-      soon responds 200 "$id" "$path" || { cat "$work/$variant-$id/log" && return 1; }
+      soon responds 200 "$id" "$path" || { cat "$work/pod-$id.log" && return 1; }
     done
   done
 }
@@ -114,7 +113,7 @@ mutual_tls_kcat() { timeout 60 kcat -b "raftlog-0.$domain:9095" -X security.prot
 # A broker's certificate is from another CA than the clients'.
 rejects_broker_certificate() {
   ! mutual_tls_kcat -X ssl.certificate.location="$secrets/raftlog-tls/tls.crt" -X ssl.key.location="$secrets/raftlog-tls/tls.key" -L -m 2 &&
-    grep 'client certificate was rejected' "$work/secure-0/log"
+    grep 'client certificate was rejected' "$work/pod-0.log"
 }
 
 base64url() { basenc --base64url -w 0 | tr -d =; }
@@ -147,7 +146,7 @@ isolation_ends_readiness() {
   local result=$?
   ip link set pod2 master pods && probes_pass && return $result
 }
-survivor_stays_ready() { kill -9 "${pods[1]}" "${pods[2]}" && unset 'pods[1]' 'pods[2]' && soon readiness_shows 0 'network: too many' && responds 200 0 /readyz; }
+survivor_stays_ready() { crash pod-1 pod-2 && unset 'pods[1]' 'pods[2]' && soon readiness_shows 0 'network: too many' && responds 200 0 /readyz; }
 readiness_shows() { inside "$1" curl -s 'localhost:9644/readyz?verbose' | tee /dev/stderr | grep "$2"; }
 
 check_cluster() {
@@ -218,7 +217,9 @@ for program in sh env sleep timeout curl; do ln -s "$(command -v $program)" "$wo
 ln -s "$(realpath "$broker")" "$work/bin/raftlog-broker"
 ln -s "$(realpath "$cli")" "$work/bin/raftlog"
 mapfile -t runtime < <(env | grep ^DOTNET_)
-{ create_network && create_secrets && create_token; } >"$work/setup" 2>&1 || { fail "the network and the secrets are created" "$work/setup" && finish; }
+require "the network is created" create_network
+require "the secrets are created" create_secrets
+require "the token is created" create_token
 
 for variant in ${VARIANTS:-manifest default tls secure}; do
   pods=() failed_before=$failed
@@ -226,7 +227,7 @@ for variant in ${VARIANTS:-manifest default tls secure}; do
   scale 3
   check "$variant: three pods pass their probes" probes_pass
   [ "$failed" -gt "$failed_before" ] || check_cluster
-  { kill -9 "${pods[@]}"; wait "${pods[@]}"; } 2>/dev/null
+  crash "${pods[@]}"
 done
-if [ -n "${PREVIOUS_BROKER:-}" ]; then check_downgrade; else skip "downgrade: needs PREVIOUS_BROKER"; fi
+if [ -n "${PREVIOUS_BROKER:-}" ]; then check_downgrade; else skip "downgrade" "needs PREVIOUS_BROKER"; fi
 finish

@@ -3,39 +3,27 @@
 # rolling restart, and the recovery from a lost majority.
 #   tests/programs/manual.sh BROKER CLI
 set -u
-. "$(dirname "$0")/common.sh"
-broker=$(realpath "$broker") cli=$(realpath "${2:?name the CLI: raftlog}")
-manual=$(cd "$(dirname "$0")/../../docs/operating" && pwd)
+broker=$(realpath "${1:?usage: manual.sh BROKER CLI}") cli=$(realpath "${2:?name the CLI: raftlog}")
+. "$(dirname "$0")/../lib.sh"
+manual=$repository/docs/operating
 needs jq python3
 cd "$work" || exit
-read -r -a ports < <(free_ports 9)
+plan_cluster
 echo admin-secret-of-the-manual >admin.password
 echo billing-secret >billing.password
 cat >broker.yaml <<END
 node: { dataDir: "data-{node.id}" }
-cluster: { seeds: "1@127.0.0.1:${ports[3]},2@127.0.0.1:${ports[4]},3@127.0.0.1:${ports[5]}" }
+cluster: { seeds: "$seeds" }
 listeners: [{ address: 127.0.0.1, security: saslPlaintext }]
 security: { authorizer: acl, administrator: { name: admin, passwordFile: admin.password } }
 END
 
 # --yes answers the prompts.
 raftlog() {
-  timeout 120 "$cli" "$@" --yes -b "127.0.0.1:${ports[0]},127.0.0.1:${ports[1]}" \
-    --admin-url "http://127.0.0.1:${ports[6]}" --sasl-user admin --sasl-password-file admin.password
+  timeout 120 "$cli" "$@" --yes -b "127.0.0.1:${client_ports[1]},127.0.0.1:${client_ports[2]}" \
+    --admin-url "http://127.0.0.1:${admin_ports[1]}" --sasl-user admin --sasl-password-file admin.password
 }
 gives() { raftlog "${@:2}" -o json | tee /dev/stderr | jq -en "input | $1"; }
-
-launch() {
-  : >"$1.log"
-  "$broker" --set node.id="$1" --set listeners.0.port="${ports[$1 - 1]}" --set admin.port="${ports[$1 + 5]}" >>"$1.log" 2>&1 &
-  pids[$1]=$!
-}
-
-start() {
-  local id
-  for id; do launch "$id"; done
-  for id; do await_broker "${pids[id]}" "$id.log"; done
-}
 
 # follow PAGE VERB: runs each command of the page's code blocks that starts with VERB.
 follow() {
@@ -46,7 +34,7 @@ follow() {
 }
 
 # Stands in for "ssh nodeN sudo systemctl restart raftlog-broker". It does not wait until the broker is ready.
-ssh() { local id=${1#node}; kill "${pids[id]}" && wait "${pids[id]}" && launch "$id" && restarted+=$id; }
+ssh() { local id=${1#node}; stop "broker-$id" && launch_node "$id" && restarted+=$id; }
 
 # Applies the page's commands for broker 2 to each broker in turn.
 restart_all() {
@@ -62,7 +50,7 @@ fill() { raftlog topic create orders -r 3 && soon raftlog partition transfer-lea
 has_all_records() { raftlog consume orders --until end | diff <(seq 100) -; }
 
 check "no command of the manual is one of Kafka's tools" needs_no_java_tool
-start 1 2 3
+require "the brokers start" start_nodes 1 2 3
 check "a topic has records on broker 1" fill
 check "authentication.md" follow security/authentication.md user
 check "acls.md" follow security/acls.md acl
@@ -72,11 +60,11 @@ check "upgrading.md" follow upgrading.md "cluster features"
 check "maintenance.md" restart_all
 
 # Broker 2 loses its disk, and broker 3 is never replaced.
-{ kill -9 "${pids[@]}" && wait; } 2>/dev/null
+crash broker-{1,2,3}
 check "lost-majority.md: the metadata is recovered" follow lost-majority.md "broker metadata"
 rm -r data-2 data-3
-start 1
-start 2
+require "broker 1 starts alone" start_nodes 1
+require "broker 2 starts without its data" start_nodes 2
 check "lost-majority.md: the lost voter is removed" follow lost-majority.md "cluster node remove"
 check "the two remaining brokers vote" soon gives '[.items[] | [.id, .votes]] == [[1, true], [2, true]]' cluster nodes
 check "lost-majority.md: the unclean election" soon follow lost-majority.md "partition elect-leader"

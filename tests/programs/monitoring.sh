@@ -3,9 +3,10 @@
 #   tests/programs/monitoring.sh BROKER
 # Needs prometheus, promtool, kcat, jq, curl, openssl and python3.
 set -u
-. "$(dirname "$0")/common.sh"
-here=$(cd "$(dirname "$0")" && pwd)
-docs=$here/../../docs
+broker=${1:?usage: monitoring.sh BROKER}
+. "$(dirname "$0")/../lib.sh"
+here=$repository/tests/programs
+docs=$repository/docs
 monitoring=$docs/deploy/monitoring
 needs prometheus promtool kcat jq curl openssl python3
 
@@ -55,8 +56,8 @@ create_share_group() (
 )
 
 register_schema() {
-  local admin=${targets%%,*} registry
-  registry=$(curl -sS --noproxy '*' "http://${admin//\"/}/api/v1/brokers/1/configs" | jq -r '.items[] | select(.name == "raftlog.schema.registry.url").value')
+  local registry
+  registry=$(curl -sS --noproxy '*' "$admin/api/v1/brokers/1/configs" | jq -r '.items[] | select(.name == "raftlog.schema.registry.url").value')
   curl -fsS --noproxy '*' -m 30 "$registry/subjects/orders-value/versions" -H 'Content-Type: application/json' -d '{"schema": "\"string\""}'
 }
 
@@ -79,20 +80,17 @@ upset_mirrors() {
     echo 2 | timeout 60 kcat -b "$source" -P -t promoted
 }
 remove_mirrors() { post "$admin" mirrors/busy/stop '{}' && delete_topic "$admin" deleted && delete_topic "$admin" promoted; }
-admin_of() { sed -n 's|^RaftLog is ready.* admin=\([^ ]*\) .*|\1|p' "$1"; }
 
-start_broker
-source=$servers source_admin=$(admin_of "$work/broker")
-read -r -a ports < <(free_ports 3)
+require "the source of the mirrors starts" start_broker --set logging.level=warn
+source=$servers source_admin=$admin_url
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 -subj /CN=localhost -keyout "$work/key" -out "$work/certificate" 2>/dev/null
 mkdir "$work/bucket"
 cat >"$work/broker.yaml" <<END
-node: { dataDir: "$work/data-{node.id}" }
-cluster: { seeds: "1@127.0.0.1:${ports[0]},2@127.0.0.1:${ports[1]},3@127.0.0.1:${ports[2]}", electionTimeout: 2s }
+cluster: { electionTimeout: 2s }
 listeners:
-  - { name: plain, address: 127.0.0.1, port: 0 }
+  - { name: plain, address: 127.0.0.1 }
   - { name: secure, address: 127.0.0.1, port: 0, security: tls, tls: { certificate: "$work/certificate", key: "$work/key" } }
-admin: { address: 127.0.0.1, port: 0 }
+admin: { address: 127.0.0.1 }
 topicDefaults: { num.partitions: 3, default.replication.factor: 3, min.insync.replicas: 2 }
 groups: { group.initial.rebalance.delay.ms: 0, offsets.topic.num.partitions: 3 }
 storage: { minFreeDisk: 0 }
@@ -101,21 +99,15 @@ schemaRegistry: { port: 0 }
 metrics: { kafkaNames: true }
 mirrorSources: [{ name: idle, bootstrapServers: "$source" }, { name: busy, bootstrapServers: "$source" }]
 END
-for id in 1 2 3; do
-  "$broker" --config "$work/broker.yaml" --set node.id=$id >"$work/broker-$id" 2>&1 &
-  pids[id]=$!
-done
-for id in 1 2 3; do await_broker "${pids[id]}" "$work/broker-$id"; done
-targets=$(sed -n 's|^RaftLog is ready.* admin=http://\([^ ]*\) .*|"\1"|p' "$work"/broker-? | paste -sd ,)
+plan_cluster --config "$work/broker.yaml"
+require "the brokers start" start_nodes 1 2 3
+admin=http://127.0.0.1:${admin_ports[1]}
+targets=$(printf '"127.0.0.1:%s"\n' "${admin_ports[@]:1}" | paste -sd ,)
 
 sed "s|15s|1s|; s|targets: .*|targets: [$targets]|; s|alerts.yaml|\"$monitoring/alerts.yaml\"|" "$monitoring/prometheus.yaml" >"$work/prometheus.yaml"
-prometheus --config.file="$work/prometheus.yaml" --storage.tsdb.path="$work/series" --web.listen-address=127.0.0.1:0 >"$work/prometheus" 2>&1 &
-prometheus_pid=$!
-if ! await $prometheus_pid "$work/prometheus" 'Server is ready'; then
-  fail "Prometheus starts" "$work/prometheus"
-  finish
-fi
-prometheus=$(sed -n 's/.*msg="Listening on" address=//p' "$work/prometheus")
+launch prometheus prometheus --config.file="$work/prometheus.yaml" --storage.tsdb.path="$work/series" --web.listen-address=127.0.0.1:0
+require "Prometheus starts" await_line prometheus 'Server is ready'
+prometheus=$(sed -n 's/.*msg="Listening on" address=//p' "$work/prometheus.log")
 
 # Produce 30 records, consume 10 in a group, and request something that does not exist.
 check "records are written" timeout 60 kcat -b "$servers" -P -t orders -p 0 -X enable.idempotence=true < <(seq 30)
@@ -145,19 +137,18 @@ check "only the controller exports the balancer's state" soon holds \
   'count(raftlog_cluster_balancer_state) == 1' \
   'raftlog_cluster_balancer_state{state="off"} and on (instance) raftlog_cluster_active_controller == 1'
 
-admin=$(admin_of "$work/broker-1")
 check "mirrors get problems" upset_mirrors
 check "the mirrors' problems are noticed" soon alerts_are RaftLogMirrorFails RaftLogMirrorSourceAhead
 check "what the rules select has series" soon rules_select_something
 check "the mirrors' problems are removed" remove_mirrors
 
-{ kill -9 "${pids[3]}" && wait "${pids[3]}"; } 2>/dev/null
+crash broker-3
 check "the loss of a broker is noticed" soon alerts_are RaftLogBrokerDown RaftLogBrokerFenced RaftLogPartitionsUnderReplicated
 
 # discover TARGETS: replaces the targets, as service discovery does when pods are deleted.
 discover() {
   sed -i "s|targets: .*|targets: [$1]|" "$work/prometheus.yaml"
-  kill -HUP "$prometheus_pid"
+  kill -HUP "${pids[prometheus]}"
 }
 discover "${targets%,*}"
 check "a vanished target is noticed" soon alerts_are RaftLogBrokerFenced RaftLogBrokerMissing RaftLogPartitionsUnderReplicated

@@ -2,10 +2,10 @@
 # Compiles the client packages for .NET 8, which an ordinary build leaves out (ADR 0018).
 #   tests/programs/net8.sh
 set -u
-. "$(dirname "$0")/common.sh" raftlog-broker
+. "$(dirname "$0")/../lib.sh"
 
 # A separate output folder leaves the checkout's restored packages as they are.
-for project in "$(dirname "$0")"/../../clients/RaftLog.Client.*/*.csproj; do
+for project in "$repository"/clients/RaftLog.Client.*/*.csproj; do
   check "$(basename "$project" .csproj) compiles for .NET 8" \
     dotnet build "$project" -f net8.0 -p:WithNet8=true -p:RunAnalyzers=false --artifacts-path "$work/artifacts" -v q -nologo
 done

@@ -5,17 +5,16 @@
 # BROKER and CLI are native executables (`dotnet publish broker`, `dotnet publish clients/RaftLog.Cli`). Installs
 # nothing on this machine. Checks that need root (and, for the image, namespaces) are skipped if these are unavailable.
 set -u
-. "$(dirname "$0")/common.sh"
+broker=${1:?usage: packages.sh BROKER CLI}
 cli=${2:?name the command line: raftlog}
-repository=$(cd "$(dirname "$0")/../.." && pwd)
+. "$(dirname "$0")/../lib.sh"
 packages=$work/packages
 needs dpkg readelf curl jq python3
 if [ -e "$broker.dll" ] || [ -e "$cli.dll" ]; then
-  skip "everything: the executables are not native"
-  finish
+  skip_suite "the executables are not native"
 fi
 check "the packages are made" bash "$repository/clients/packing/pack.sh" --broker "$broker" --cli "$cli" "$packages"
-[ "$failed" -eq 0 ] || finish
+exit_if_failed
 cd "$packages" || exit 1
 check "SHA256SUMS has the sums of all four" test "$(sha256sum --check SHA256SUMS | grep -c ': OK$')" -eq 4
 cd "$work" || exit 1
@@ -28,16 +27,12 @@ unset "${!RAFTLOG_@}"
 reads_back() { [ "$("$@" consume greetings -b "$servers" --from start -n 1 --timeout 60s)" = hello ]; }
 round_trip() { "$@" topic create greetings -b "$servers" && echo hello | "$@" produce greetings -b "$servers" && reads_back "$@"; }
 
-# start FOLDER COMMAND...: starts a broker and sets $pid.
+# start FOLDER COMMAND...: starts a broker in that folder.
 start() {
   mkdir -p "$1"
-  : >"$work/broker"
-  (cd "$1" && exec "${@:2}") >"$work/broker" 2>&1 &
-  pid=$!
-  await_broker "$pid" "$work/broker"
+  launch broker env -C "$1" "${@:2}"
+  require "the broker starts" await_broker broker
 }
-stop() { kill "$pid" && wait "$pid"; }
-anywhere=(--set listeners.0.port=0 --set admin.port=0)
 
 # List the bundled dependencies according to the SDK and npm, named as in the third-party notices.
 python3 -m zipfile --extract "$packages"/RaftLog.Cli.*.nupkg "$work/nupkg"
@@ -71,9 +66,9 @@ archive() {
   mkdir "$folder"
   tar -xf "$packages"/*.tar.gz -C "$folder" --strip-components=1
   check "archive: has the notices of all that it contains" credits "$folder" "${runtime[@]}"
-  start "$folder" ./raftlog-broker "${anywhere[@]}"
+  start "$folder" ./raftlog-broker "${any_ports[@]}"
   check "archive: start, produce, consume" round_trip "$folder/raftlog"
-  stop
+  stop broker
 }
 
 tool() {
@@ -83,9 +78,9 @@ tool() {
   check "tool: installs" env NUGET_PACKAGES="$work/nuget" \
     dotnet tool install RaftLog.Cli --version "${version#RaftLog.Cli.}" --tool-path "$work/tool" --configfile "$work/nuget.config"
   check "tool: has the notices of all that it contains" credits "$work/nupkg"
-  start "$work/of-tool" "$work/tool/raftlog" broker run "${anywhere[@]}"
+  start "$work/of-tool" "$work/tool/raftlog" broker run "${any_ports[@]}"
   check "tool: start, produce, consume" round_trip "$work/tool/raftlog"
-  stop
+  stop broker
 }
 
 # The temporary root lacks the package's dependencies; the executables load those libraries from the host.
@@ -98,9 +93,9 @@ deb() {
   check "deb: has the notices of all that it contains" credits "$root/usr/share/doc/raftlog" "${runtime[@]}"
   check "deb: makes the unit's user" grep "^$(sed -n 's/^User=//p' "$root"/lib/systemd/system/*.service):" "$root/etc/passwd"
   read -r -a unit < <(sed -n "/^ExecStart=/ { s| /| $root/|g; s|^ExecStart=|$root|p }" "$root"/lib/systemd/system/*.service)
-  start "$root/var/lib/raftlog" "${unit[@]}" "${anywhere[@]}"
+  start "$root/var/lib/raftlog" "${unit[@]}" "${any_ports[@]}"
   check "deb: start as the unit does, produce, consume" round_trip "$root/usr/bin/raftlog"
-  stop
+  stop broker
 
   echo "# mine" >>"$root/etc/raftlog/broker.yaml"
   "${dpkg[@]}" --install "$packages"/*.deb >/dev/null 2>&1
@@ -108,22 +103,20 @@ deb() {
   check "deb: is purged" "${dpkg[@]}" --purge raftlog
   check "deb: leaves nothing but the data" test ! -e "$root/usr/bin/raftlog" -a ! -e "$root/etc/raftlog" -a -d "$root/var/lib/raftlog/data"
   "${dpkg[@]}" --install "$packages"/*.deb >/dev/null 2>&1
-  start "$root/var/lib/raftlog" "${unit[@]}" "${anywhere[@]}"
+  start "$root/var/lib/raftlog" "${unit[@]}" "${any_ports[@]}"
   check "deb: installed again, it has its records" reads_back "$root/usr/bin/raftlog"
-  stop
+  stop broker
 }
 
 # create NAME: simulates a container with the image's layers in a directory and an empty network namespace.
-declare -A network
 create() {
   local layer
   mkdir "$work/$1"
   for layer in $(jq -r '.[0].Layers[]' "$work/image/manifest.json"); do tar -xpf "$work/image/$layer" -C "$work/$1" --numeric-owner; done
   touch "$work/$1"/dev/{null,urandom}
   { echo "127.0.0.1 localhost" && printf '192.0.2.%s raftlog-%s\n' 1 1 2 2 3 3; } >"$work/$1/etc/hosts"
-  unshare --net sh -c 'ip link set lo up && echo alone && exec sleep 3600' >"$work/network-$1" 2>&1 &
-  network[$1]=$!
-  await $! "$work/network-$1" '^alone$' || { fail "image: a network of its own" "$work/network-$1" && finish; }
+  launch "network-$1" unshare --net sh -c 'ip link set lo up && echo alone && exec sleep 3600'
+  require "image: a network of its own" await_line "network-$1" '^alone$'
 }
 
 # enter NAME [VARIABLE=VALUE]... COMMAND...: sets $entering to a command line that runs COMMAND in the container, with
@@ -132,7 +125,7 @@ enter() {
   # shellcheck disable=SC2016
   local mounting='mount -t proc proc "$0/proc" && for device in null urandom; do mount --bind /dev/$device "$0/dev/$device"; done'
   [ -z "${volume:-}" ] || mounting+=" && mount --bind \"\$0$volume\" \"\$0$volume\""
-  entering=(nsenter --target "${network[$1]}" --net unshare --mount sh -c "$mounting"' && exec "$@"' "$work/$1"
+  entering=(nsenter --target "${pids[network-$1]}" --net unshare --mount sh -c "$mounting"' && exec "$@"' "$work/$1"
     chroot --userspec="$(jq -r .config.User "$settings")" "$work/$1" /usr/bin/env -i "${variables[@]}" "${@:2}")
 }
 inside() { enter "$@" && "${entering[@]}"; }
@@ -161,55 +154,45 @@ image() {
   check "image: start without a variable, produce, consume" round_trip inside alone raftlog
   check "image: has what the preStop hook of kubernetes.yaml takes" inside alone timeout 60 sh -c 'sleep 0 && until curl -sf http://localhost:9644/restartz; do sleep 1; done'
   check "image: the data is in the volume" test -d "$work/alone/var/lib/raftlog/data"
-  check "image: SIGTERM ends it with code 0" stop
+  check "image: SIGTERM ends it with code 0" stop broker
 
   volume=/var/lib/kafka/data enter alone KAFKA_LOG_DIRS=/var/lib/kafka/data KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:29092 KAFKA_HEAP_OPTS=-Xmx1G "${entry[@]}"
   start "$work" "${entering[@]}"
   check "image: start with Kafka's variables, produce, consume" round_trip inside alone raftlog
-  check "image: the log names what is ignored, once" test "$(grep -c 'ignored: KAFKA_HEAP_OPTS' "$work/broker")" -eq 1
-  stop
+  check "image: the log names what is ignored, once" test "$(grep -c 'ignored: KAFKA_HEAP_OPTS' "$work/broker.log")" -eq 1
+  stop broker
 }
 
 # Runs three containers on a bridge network, with the environment variables from compose.yaml.
 compose() {
-  local id own pids=() bridge=(nsenter --target "${network[alone]}" --net ip link)
+  local id own bridge=(nsenter --target "${pids[network-alone]}" --net ip link)
   "${bridge[@]}" add project up type bridge
   for id in 1 2 3; do
     create raftlog-$id
-    "${bridge[@]}" add to-$id master project up type veth peer name eth0 netns "${network[raftlog-$id]}"
-    nsenter --target "${network[raftlog-$id]}" --net sh -c "ip address add 192.0.2.$id/24 dev eth0 && ip link set eth0 up"
+    "${bridge[@]}" add to-$id master project up type veth peer name eth0 netns "${pids[network-raftlog-$id]}"
+    nsenter --target "${pids[network-raftlog-$id]}" --net sh -c "ip address add 192.0.2.$id/24 dev eth0 && ip link set eth0 up"
     mapfile -t own < <(python3 -c '
 import sys, yaml
 for name, value in yaml.safe_load(sys.stdin)["services"][sys.argv[1]]["environment"].items(): print(f"{name}={value}")' raftlog-$id <"$repository/docs/deploy/compose.yaml")
     enter raftlog-$id "${own[@]}" "${entry[@]}"
-    "${entering[@]}" >"$work/broker-$id" 2>&1 &
-    pids[id]=$!
+    launch "broker-$id" "${entering[@]}"
   done
-  for id in 1 2 3; do await_broker "${pids[id]}" "$work/broker-$id"; done
+  for id in 1 2 3; do require "compose.yaml: broker $id starts" await_broker "broker-$id"; done
   servers=raftlog-1:9092
   check "compose.yaml: three brokers start, produce, consume" round_trip inside raftlog-2 raftlog
-  pid=${pids[1]} servers=raftlog-3:9092
-  stop
+  stop broker-1
+  servers=raftlog-3:9092
   check "compose.yaml: two of them have the record" reads_back inside raftlog-2 raftlog
-}
-
-# first_minute PACKAGE...: runs first-minute.sh and adds its results to this suite's totals.
-first_minute() {
-  local p f s
-  RAFTLOG_CHROMIUM=$chromium bash "$repository/tests/programs/first-minute.sh" "$@" >"$work/minute" 2>&1
-  read -r p _ f _ s _ < <(grep -E '^[0-9]+ passed, ' "$work/minute") || { fail "the first minute" "$work/minute" && return; }
-  grep -vE '^[0-9]+ passed, ' "$work/minute"
-  passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
 }
 
 archive
 tool
-first_minute "$packages"/*.deb "$packages"/*.tar.gz
-if [ "$(id -u)" -eq 0 ]; then deb; else skip "deb: takes root"; fi
+RAFTLOG_CHROMIUM=$chromium include "the first minute" bash "$repository/tests/programs/first-minute.sh" "$packages"/*.deb "$packages"/*.tar.gz
+if [ "$(id -u)" -eq 0 ]; then deb; else skip "deb" "needs root"; fi
 if [ "$(id -u)" -ne 0 ] || ! unshare --net --mount sh -c "ip link add project type bridge && mount -t proc proc '$packages'" 2>/dev/null; then
-  skip "image: takes root, namespaces and ip"
+  skip "image" "needs root, namespaces and ip"
 else
   image
-  if python3 -c 'import yaml' 2>/dev/null; then compose; else skip "compose.yaml: takes Python's yaml"; fi
+  if python3 -c 'import yaml' 2>/dev/null; then compose; else skip "compose.yaml" "needs Python's yaml"; fi
 fi
 finish

@@ -4,18 +4,15 @@
 #   tests/programs/releases.sh BROKER
 # The solution has to be built (`dotnet build -c Release`).
 set -u
-root=$(cd "$(dirname "$0")/../.." && pwd)
-. "$root/tests/programs/common.sh"
+broker=${1:?usage: releases.sh BROKER}
+. "$(dirname "$0")/../lib.sh"
 
 # starts_with FILE: starts a broker with that configuration, and stops it when it is ready.
 starts_with() {
-  local pid code
-  "$broker" --config "$1" --set node.dataDir=:memory: --set listeners.0.port=0 --set admin.port=0 >"$1.log" 2>&1 &
-  pid=$!
-  await "$pid" "$1.log" '^RaftLog is ready'
-  code=$?
-  kill "$pid" && wait "$pid"
-  cat "$1.log"
+  launch broker "$broker" --config "$1" --set node.dataDir=:memory: "${any_ports[@]}"
+  await_broker broker
+  local code=$?
+  stop broker
   return "$code"
 }
 
@@ -24,8 +21,8 @@ build_samples() {
   local samples=$work/$1/clients/samples
   # Aspire's app host needs its orchestrator.
   rm -r "$samples/aspire"
-  cp "$root/Directory.Packages.props" "$root/global.json" "$work/$1"
-  sed -i "s|Include=\"\.\./\.\./|Include=\"$root/clients/|" "$samples"/*/*.csproj
+  cp "$repository/Directory.Packages.props" "$repository/global.json" "$work/$1"
+  sed -i "s|Include=\"\.\./\.\./|Include=\"$repository/clients/|" "$samples"/*/*.csproj
   { echo '<Solution>' && printf '<Project Path="%s" />\n' "$samples"/*/*.csproj && echo '</Solution>'; } >"$samples/samples.slnx"
   # Released names may have become obsolete.
   dotnet build "$samples/samples.slnx" -c Release -v q --no-dependencies -p:ShouldUnsetParentConfigurationAndPlatform=false \
@@ -35,19 +32,18 @@ build_samples() {
 # run_samples RELEASE: runs that release's suite up to its native build.
 run_samples() {
   local suite=$work/$1/tests/programs/samples.sh
-  cp "$root/tests/programs/common.sh" "${suite%/*}"
   sed -i '/^if ! command -v clang/,$c finish' "$suite"
   bash "$suite" "$broker"
 }
 
 # A fixture's folder is named VERSION-COMMIT.
-for fixtures in "$root"/tests/RaftLog.Upgrade.Tests/Fixtures/*; do
+for fixtures in "$repository"/tests/RaftLog.Upgrade.Tests/Fixtures/*; do
   release=${fixtures##*/} commit=${fixtures##*-}
-  if ! git -C "$root" cat-file -e "$commit^{commit}" 2>/dev/null; then
-    skip "$release: needs commit $commit; a shallow clone lacks it (git fetch --unshallow)"
+  if ! git -C "$repository" cat-file -e "$commit^{commit}" 2>/dev/null; then
+    skip "$release" "needs commit $commit; a shallow clone lacks it (git fetch --unshallow)"
     continue
   fi
-  mkdir "$work/$release" && git -C "$root" archive "$commit" | tar -x -C "$work/$release"
+  mkdir "$work/$release" && git -C "$repository" archive "$commit" | tar -x -C "$work/$release"
   check "$release: broker.yaml is accepted" starts_with "$work/$release/broker.yaml"
   # The first release had no packages; FirstReleaseProgramTests has its programs.
   [ -d "$work/$release/clients/samples" ] || continue

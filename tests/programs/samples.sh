@@ -4,11 +4,12 @@
 #   tests/programs/samples.sh BROKER
 # The solution has to be built (`dotnet build -c Release`).
 set -u
-. "$(dirname "$0")/common.sh"
-samples=$(cd "$(dirname "$0")/../../clients/samples" && pwd)
+broker=${1:?usage: samples.sh BROKER}
+. "$(dirname "$0")/../lib.sh"
+samples=$repository/clients/samples
 sample() { echo "$samples/$1/bin/Release/net10.0/$2.dll"; }
 
-start_broker
+require "the broker starts" start_broker --set logging.level=warn
 shows "hello" dotnet "$(sample hello Hello)" "$servers" <<'END'
 en: hello
 en: goodbye
@@ -32,8 +33,8 @@ en: hello
 END
 
 # Native AOT publishing requires a linker.
-if ! command -v clang >/dev/null && ! command -v gcc >/dev/null; then
-  skipped=$((skipped + 2))
+if ! has clang && ! has gcc; then
+  skip "native" "needs clang or gcc"
 elif dotnet publish "$samples/native" -c Release -o "$work/native" -v q >"$work/publish" 2>&1 && ! grep -q 'warning' "$work/publish"; then
   pass "native: published without a warning"
   shows "native" "$work/native/Native" "$servers" <<'END'

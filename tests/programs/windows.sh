@@ -5,13 +5,10 @@
 # Build the solution first (`dotnet build -c Release`). Requires Wine (`wine64`) and the .NET packs for Windows; without
 # them, all checks are skipped.
 set -u
-. "$(dirname "$0")/common.sh" raftlog-broker
-cd "$(dirname "$0")/../.." || exit 1
+. "$(dirname "$0")/../lib.sh"
+cd "$repository" || exit 1
 wine=$(PATH=$PATH:/usr/lib/wine command -v wine64)
-
-# skip_all REASON: skips all three parts of the suite.
-skip_all() { skipped=3; echo "skip $1"; finish; }
-[ -n "$wine" ] || skip_all "Windows: there is no wine64"
+[ -n "$wine" ] || skip_suite "wine64 is missing"
 
 # Use a private Wine prefix, with no display, menus, debugger or first-start downloads.
 export WINEPREFIX=$work/wine WINEDEBUG=-all WINEDLLOVERRIDES="winedbg.exe,winemenubuilder.exe=d"
@@ -20,16 +17,16 @@ unset DISPLAY WAYLAND_DISPLAY
 # collections rare.
 export DOTNET_EnableWriteXorExecute=0 DOTNET_GCgen0size=10000000
 # wineserver -k kills only the processes of this Wine prefix.
-trap 'kill $(jobs -p) 2>/dev/null; wait; "$(dirname "$(readlink -f "$wine")")/wineserver64" -k 2>/dev/null; rm -rf "$work"' EXIT
+trap '"$(dirname "$(readlink -f "$wine")")/wineserver64" -k 2>/dev/null; clean_up' EXIT
 
 # build NAME COMMAND...: builds for Windows. The registry may lack the required packages.
 build() {
   local name=$1
   shift
   "$@" -c Release -r win-x64 --self-contained -v q -nologo >"$work/build" 2>&1 && return
-  grep -qE 'NU1301|NU110[0-9].*win-x64' "$work/build" && skip_all "Windows: the registry has no runtime for it"
+  grep -qE 'NU1301|NU110[0-9].*win-x64' "$work/build" && skip_suite "the registry has no runtime for Windows"
   fail "$name: builds for Windows" "$work/build"
-  finish
+  exit_if_failed
 }
 
 # insist COMMAND...: makes up to three attempts if a process hangs, which sometimes happens under Wine 8. Failed checks
@@ -62,7 +59,7 @@ tests() {
     return
   fi
   read -r p f s <<<"$counts"
-  passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
+  add_counts "$p" "$f" "$s"
   awk '/^(failed|skipped) /{ said = 1 } /^$/{ said = 0 } said' "$work/tests" | sed 's/^failed /FAIL /; s/^skipped /skip /' | cut -c 1-300
   [ "$f" -gt 0 ] || echo "ok   $project on Windows: $p passed"
 }
@@ -89,10 +86,8 @@ kill_often() {
   # An aborted suite proves nothing about the records.
   [ -n "$counts" ] && ! grep -q '^FAIL the suite goes on' "$work/kill"
 }
-insist kill_often "the broker" && cat "$work/kill" || counts=""
-if [ -n "$counts" ]; then
-  read -r p f s <<<"$counts"
-  passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
+if insist kill_often "the broker"; then
+  include "kill -9 on Windows" cat "$work/kill"
 else
   fail "kill -9 on Windows: ended without its count" "$work/kill"
 fi

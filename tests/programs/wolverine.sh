@@ -2,9 +2,9 @@
 # Follows docs/clients/wolverine-outbox.md: runs its commands in an empty folder, and then its program.
 #   tests/programs/wolverine.sh BROKER
 set -u
-. "$(dirname "$0")/common.sh"
-page=$(realpath "$(dirname "$0")/../../docs/clients/wolverine-outbox.md")
-broker=$(realpath "$broker")
+broker=$(realpath "${1:?usage: wolverine.sh BROKER}")
+. "$(dirname "$0")/../lib.sh"
+page=$repository/docs/clients/wolverine-outbox.md
 needs_isolation
 mkdir "$work/Shop" && cd "$work/Shop" || exit 1
 
