@@ -19,7 +19,7 @@ while [[ ${1:-} == --* ]]; do
     --cli) cli=${2:-} ;;
     *) refuse "unknown option $1; there are --arm64, --broker FILE and --cli FILE" ;;
   esac
-  [ -f "${2:-}" ] && [ -x "$2" ] || refuse "$1 needs an executable, and '${2:-}' is none"
+  [[ -f ${2:-} && -x $2 ]] || refuse "$1 needs an executable, and '${2:-}' is none"
   shift 2
 done
 [ $# -gt 0 ] || refuse "name the folder for the packages: pack.sh [--arm64] [--broker FILE] [--cli FILE] FOLDER [archive] [deb] [image] [tool]"
@@ -48,9 +48,11 @@ mkdir -p "$out"
 publish() {
   local clang across=()
   if [ -n "$crossing" ]; then
-    clang=$(compgen -c clang | grep -xE 'clang(-[0-9]+)?' | sort -V | tail -1) && command -v aarch64-linux-gnu-gcc >/dev/null ||
+    clang=$(compgen -c clang | grep -xE 'clang(-[0-9]+)?' | sort -V | tail -1) || clang=""
+    if [ -z "$clang" ] || ! command -v aarch64-linux-gnu-gcc >/dev/null; then
       refuse "--arm64 needs: apt-get install clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross"
-    across=(-r $runtime -p:CppCompilerAndLinker="$clang" -p:ObjCopyName=aarch64-linux-gnu-objcopy)
+    fi
+    across=(-r "$runtime" -p:CppCompilerAndLinker="$clang" -p:ObjCopyName=aarch64-linux-gnu-objcopy)
   fi
   dotnet publish "$repository/$1" -c Release -o "$work/published" -v q "${across[@]}"
 }

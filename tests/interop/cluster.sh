@@ -21,7 +21,7 @@ produce() { # TOPIC COUNT [BYTES]
 holds() { # TOPIC COUNT: asserts that the only partition has exactly these lines
   tool org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic "$1" --partition 0 --offset earliest \
     --timeout-ms 8000 >"$work/read"
-  [ "$(grep -c '^line-' "$work/read")" = "$2" ] && [ "$(grep '^line-' "$work/read" | sort -u | wc -l)" = "$2" ] || { tail -5 "$work/read"; return 1; }
+  [[ $(grep -c '^line-' "$work/read") == "$2" && $(grep '^line-' "$work/read" | sort -u | wc -l) == "$2" ]] || { tail -5 "$work/read"; return 1; }
 }
 
 plan() { # FILE TOPIC REPLICAS

@@ -21,14 +21,18 @@ raftlog() { XDG_CONFIG_HOME=$work "$executable" -b "$kafka_address" --admin-url 
 # Kafka's broker applies a change after its controller has responded, so a check of a change needs `soon`.
 gives() {
   local out
-  out=$(raftlog "${@:3}" -o json) && [ "$(jq -c "$1" <<<"$out")" = "$2" ] || { echo "raftlog ${*:3}: $1 is not $2 in: $out"; return 1; }
+  out=$(raftlog "${@:3}" -o json) && [ "$(jq -c "$1" <<<"$out")" = "$2" ] && return
+  echo "raftlog ${*:3}: $1 is not $2 in: $out"
+  return 1
 }
 
 # refuses CODE TEXT WORD... : asserts that raftlog exits with CODE and prints TEXT.
 refuses() {
   local out
   out=$(raftlog "${@:3}" 2>&1)
-  [ $? = "$1" ] && grep -qF -- "$2" <<<"$out" || { echo "raftlog ${*:3}: not $1 and '$2': $out"; return 1; }
+  [ $? = "$1" ] && grep -qF -- "$2" <<<"$out" && return
+  echo "raftlog ${*:3}: not $1 and '$2': $out"
+  return 1
 }
 
 cluster() {

@@ -21,7 +21,7 @@ describes_configs() {
 }
 
 alters_topic_configs() {
-  configs --alter --topic "$topic" --add-config retention.ms=70000,cleanup.policy=[compact,delete] || return 1
+  configs --alter --topic "$topic" --add-config 'retention.ms=70000,cleanup.policy=[compact,delete]' || return 1
   describes_configs || return 1
   configs --alter --topic "$topic" --delete-config cleanup.policy || return 1
   configs --describe --topic "$topic" >"$work/configs" && ! grep -q cleanup.policy "$work/configs"

@@ -67,6 +67,7 @@ check "config check finds the place of a mistake" config_is_checked
 # A slow machine needs more than half a second.
 line="raftlog --timeout 60s -b $servers topic describe num"
 in_bash() {
+  # shellcheck source=/dev/null # The CLI prints the script.
   . <(raftlog completion bash)
   COMP_LINE=$line COMP_POINT=${#line} _raftlog raftlog num describe
   printf '%s\n' "${COMPREPLY[@]}"
@@ -75,10 +76,11 @@ in_zsh() {
   # Stub compadd, which works only inside zsh's line editor.
   zsh -fc 'compdef() { :; }; compadd() { print -l ${(P)2}; }; . <(raftlog completion zsh); words=(${=1}); CURRENT=$#words PREFIX=num; _raftlog' zsh "$line"
 }
+# shellcheck disable=SC2016 # fish expands the variable.
 in_fish() { fish --no-config -c 'raftlog completion fish | source; complete -C $argv[1]' "$line"; }
 # tab_in_pwsh LINE...: prints each LINE's completions on one line. The cursor is at ^, or else at the end.
 tab_in_pwsh() {
-  # shellcheck disable=SC2016
+  # shellcheck disable=SC2016 # PowerShell expands the variables.
   printf '%s\n' "$@" | pwsh -NoProfile -Command '
     raftlog completion pwsh | Out-String | Invoke-Expression
     foreach ($line in $input) { (TabExpansion2 $line.Replace("^", "") "$line^".IndexOf("^")).CompletionMatches.CompletionText -join " " }'

@@ -18,6 +18,7 @@ upgrade() { helm upgrade raftlog "$chart" --reuse-values "$@"; }
 live() {
   kubectl get statefulset,pod,pvc,service,configmap,secret,pdb,networkpolicy,podmonitor -o json | jq .items >"$work/live.json" && query live "$definitions $1"
 }
+# shellcheck disable=SC2016 # These are variables of jq.
 definitions='def brokers: [kind("Pod") | select(.metadata.name | test("^raftlog-[0-9]+$"))];
   def matches($selector): .metadata.labels as $labels | all($selector.matchLabels | to_entries[]; $labels[.key] == .value)
     and all($selector.matchExpressions[]?; .operator == "In" and any(.values[] == $labels[.key]; .));
@@ -30,6 +31,7 @@ unchanged() { uids "$2" | diff <(echo "$1") -; }
 lasting='"PersistentVolumeClaim", "Service"'
 
 # The invariant of every rollout.
+# shellcheck disable=SC2016 # These are variables of jq.
 brokers_are_served() {
   live '[(kind("ConfigMap"), kind("Secret")).metadata.name] as $mountable | [brokers[].metadata.name] as $brokers | {
       unselected: [selected(services, policies) | ($brokers - .)[]],
@@ -37,6 +39,7 @@ brokers_are_served() {
     }' | tee /dev/stderr | jq -en 'input | all(.[]; . == [])'
 }
 # Holds when the controller has finished, or waits for a new pod.
+# shellcheck disable=SC2016 # These are variables of jq.
 controller_is_idle() {
   live '(brokers | length) == spec.replicas and (kind("StatefulSet") | .status.observedGeneration == .metadata.generation) and
     (kind("StatefulSet").status.updateRevision as $revision
@@ -84,6 +87,7 @@ create_claim() {
 ignores_foreign_pod() { live "[selected($1)[]] | index(\"foreign\") == null"; }
 admits_only_restricted_pods() { ! kubectl run unrestricted --image shop >"$work/error" 2>&1 && grep 'violates PodSecurity "restricted' "$work/error"; }
 # holding_brokers N: N pods mount a configuration with the hold's key.
+# shellcheck disable=SC2016 # These are variables of jq.
 holding_brokers() {
   live '[kind("ConfigMap") | select(.data["broker.yaml"] // "" | contains("holdFormatLevel")).metadata.name] as $held
     | [brokers[].spec.volumes[].configMap.name | select(IN($held[]))] | length == '"$1"

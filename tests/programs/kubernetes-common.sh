@@ -1,7 +1,7 @@
 # Sourced by the Kubernetes suites: helpers that render the chart, query objects and read the manual.
 # Reads the suite's arguments, BROKER and CLI. Needs helm, jq and Debian's python3-yaml.
 # shellcheck shell=bash
-# shellcheck disable=SC2034 # The suites read the variables.
+# shellcheck disable=SC2034 # The suites read the variables of this file.
 broker=${1:?name the broker: raftlog-broker} cli=${2:?name the CLI: raftlog}
 . "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 docs=$repository/docs
@@ -48,6 +48,7 @@ create_secrets() (
 localize() { sed -E "s#/(var/lib/raftlog|etc/raftlog|run/secrets|tmp/stop)#$1&#g; s#^/usr/local/bin/##"; }
 
 # mount_volumes VARIANT ROOT: creates a pod's files, as the kubelet would.
+# shellcheck disable=SC2016 # These are variables of jq.
 mount_volumes() {
   local path secret
   while read -r path secret; do

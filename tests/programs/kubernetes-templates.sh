@@ -44,8 +44,8 @@ extraEnvFrom: [{ configMapRef: { name: proxy } }]
 extraVolumes: [{ name: trust, configMap: { name: trust } }]
 extraVolumeMounts: [{ name: trust, mountPath: /etc/trust }]
 END
-inline=(--set config.tiering.url=s3://bucket,config.tiering.accessKey=hidden1,config.security.administrator.name=admin
-  --set config.security.administrator.password=hidden2,tls.secret=raftlog-tls,listeners.external.security=saslTls,config.admin.anonymousLoopback=false)
+inline=(--set 'config.tiering.url=s3://bucket,config.tiering.accessKey=hidden1,config.security.administrator.name=admin'
+  --set 'config.security.administrator.password=hidden2,tls.secret=raftlog-tls,listeners.external.security=saslTls,config.admin.anonymousLoopback=false')
 # Every key of the repository's broker.yaml, except those that the chart manages.
 to_json <"$docs/../broker.yaml" | jq '{config: (first | del(.node, .listeners, .admin.address, .admin.port, .admin.tls, .admin.insecure,
   .cluster.seeds, .cluster.listener, .cluster.secretFile))}' >"$work/every-key.yaml"
@@ -139,7 +139,7 @@ for variant in manifest default secure reused; do
 done
 check "holdFormatLevel=false omits the key" query unheld 'config | contains("holdFormatLevel") | not'
 for variant in empty-{sections,keys,strings}; do
-  check "the chart's own keys remain: $variant" same secure $variant 'config | sub("logging: {}\n"; "")'
+  check "the chart's own keys remain: $variant" same secure "$variant" 'config | sub("logging: {}\n"; "")'
 done
 check "scaling restarts no broker" same secure four 'spec.template, config'
 check "the chart has the manifest's immutable fields" same manifest legacy 'spec | del(.replicas, .template)'

@@ -25,6 +25,7 @@ has_series() {
 holds() { printf '%s\n' "$@" | has_series; }
 
 # Substitutes the default values of the Grafana variables.
+# shellcheck disable=SC2016 # The shell must not expand them.
 filled() { sed -E 's/\$job/raftlog/g; s/\$(instance|topic|group)/.+/g; s/\$__rate_interval/5m/g'; }
 selectors() { grep -oE '\b((raftlog|process)_[a-z_]+(\{[^}]*\})?|up\{[^}]*\})' | sort -u; }
 
@@ -36,8 +37,10 @@ rules_select_something() { ask rules | jq -r '.data.groups[].rules[].query' | se
 rules_are_sound() { ask rules | jq -e '[.data.groups[].rules[] | select(.health != "ok" or (.type == "alerting" and (.annotations | .summary == null or .description == null)))] | debug | length == 0'; }
 alert_names() { sed -n 's/.*- alert: //p' "$monitoring/alerts.yaml" | sort; }
 each_rule_has_a_test() { diff <(alert_names) <(sed -n 's/.*alertname="\([^"]*\)".*/\1/p' "$here/alerts.test.yaml" | sort -u); }
+# shellcheck disable=SC2016 # The backticks are Markdown.
 page_lists_each_alert() { diff <(alert_names) <(sed -nE 's/^\| `(\w+)` \|.*\| (critical|warning) \|$/RaftLog\1/p' "$docs/operating/monitoring.md" | sort); }
 rolling_restart_is_quiet() { python3 "$here/rolling-restart.py" "$monitoring/alerts.yaml" >"$work/rolling.yaml" && promtool test rules "$work/rolling.yaml"; }
+# shellcheck disable=SC2016 # The backticks are Markdown.
 page_names_what_is_there() { grep -oE '`kafka_[a-z_]+`' "$docs/operating/monitoring.md" | tr -d '`' | sort -u | has_series; }
 
 # alerts_are NAME...: asserts that exactly these alerts are firing or pending. Ignores the disk usage and latency

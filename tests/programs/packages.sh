@@ -122,7 +122,7 @@ create() {
 # enter NAME [VARIABLE=VALUE]... COMMAND...: sets $entering to a command line that runs COMMAND in the container, with
 # the image's user and environment. If $volume is set, that directory is bind-mounted.
 enter() {
-  # shellcheck disable=SC2016
+  # shellcheck disable=SC2016 # The inner shell expands the variables.
   local mounting='mount -t proc proc "$0/proc" && for device in null urandom; do mount --bind /dev/$device "$0/dev/$device"; done'
   [ -z "${volume:-}" ] || mounting+=" && mount --bind \"\$0$volume\" \"\$0$volume\""
   entering=(nsenter --target "${pids[network-$1]}" --net unshare --mount sh -c "$mounting"' && exec "$@"' "$work/$1"

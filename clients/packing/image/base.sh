@@ -10,9 +10,8 @@ chmod 755 "$root"
 # env is the entry point. Health checks and the preStop hook of docs/deploy/kubernetes.yaml need the others.
 programs=(/bin/sh /usr/bin/env /bin/sleep /usr/bin/timeout /usr/bin/curl)
 # ldd finds neither: .NET loads libssl dynamically, and the programs above do not link libm.
-libraries=$(/sbin/ldconfig -p | awk '$1 == "libssl.so.3" || $1 == "libm.so.6" { if (!seen[$1]++) print $NF }')
-# shellcheck disable=SC2086
-files=$(ldd "${programs[@]}" $libraries | grep -oE '/[^ :]+' | sort -u)
+mapfile -t libraries < <(/sbin/ldconfig -p | awk '$1 == "libssl.so.3" || $1 == "libm.so.6" { if (!seen[$1]++) print $NF }')
+files=$(ldd "${programs[@]}" "${libraries[@]}" | grep -oE '/[^ :]+' | sort -u)
 
 # Image scanners read package versions from status.d.
 install -d "$root/var/lib/dpkg/status.d"
