@@ -7,6 +7,6 @@ set -u
 # A separate output folder leaves the checkout's restored packages as they are.
 for project in "$repository"/clients/RaftLog.Client.*/*.csproj; do
   check "$(basename "$project" .csproj) compiles for .NET 8" \
-    dotnet build "$project" -f net8.0 -p:WithNet8=true -p:RunAnalyzers=false --artifacts-path "$work/artifacts" -v q -nologo
+    dotnet build "$project" -f net8.0 -p:WithNet8=true --artifacts-path "$work/artifacts" -v q -nologo
 done
 finish

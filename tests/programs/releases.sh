@@ -24,7 +24,7 @@ build_samples() {
   cp "$repository/Directory.Packages.props" "$repository/global.json" "$work/$1"
   sed -i "s|Include=\"\.\./\.\./|Include=\"$repository/clients/|" "$samples"/*/*.csproj
   { echo '<Solution>' && printf '<Project Path="%s" />\n' "$samples"/*/*.csproj && echo '</Solution>'; } >"$samples/samples.slnx"
-  # Released names may have become obsolete.
+  # The release's own Directory.Build.props applies, and released names may have become obsolete.
   dotnet build "$samples/samples.slnx" -c Release -v q --no-dependencies -p:ShouldUnsetParentConfigurationAndPlatform=false \
     -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false
 }
