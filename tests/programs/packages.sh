@@ -187,7 +187,7 @@ for name, value in yaml.safe_load(sys.stdin)["services"][sys.argv[1]]["environme
 
 archive
 tool
-RAFTLOG_CHROMIUM=$chromium include "the first minute" bash "$repository/tests/programs/first-minute.sh" "$packages"/*.deb "$packages"/*.tar.gz
+RAFTLOG_CHROMIUM=$chromium include "the first minute" bash "$repository/tests/programs/first-minute.sh" "$packages"/*.{deb,tar.gz,nupkg}
 if [ "$(id -u)" -eq 0 ]; then deb; else skip "deb" "needs root"; fi
 if [ "$(id -u)" -ne 0 ] || ! unshare --net --mount sh -c "ip link add project type bridge && mount -t proc proc '$packages'" 2>/dev/null; then
   skip "image" "needs root, namespaces and ip"
