@@ -6,9 +6,9 @@ namespace RaftLog.Storage.Disks;
 /// <summary>Makes an open file or directory durable, and throws if the system call fails.</summary>
 /// <remarks>
 /// On Unix, <see cref="RandomAccess.FlushToDisk"/> and <see cref="FileStream.Flush(bool)"/> of .NET 10 return normally
-/// after a failed fsync, so the product syncs only through this class.
+/// after a failed fsync, so the broker syncs only through this class.
 /// </remarks>
-public static class FileSync
+internal static class FileSync
 {
     private const int Einval = 22;
     private const int Enotty = 25;
@@ -19,7 +19,7 @@ public static class FileSync
     /// <param name="handle">The file or directory.</param>
     /// <param name="path">Its path, for the error message.</param>
     /// <exception cref="DiskException">The sync failed, and unsynced data may be lost.</exception>
-    public static void SyncAll(SafeFileHandle handle, string path)
+    internal static void SyncAll(SafeFileHandle handle, string path)
     {
         if (OperatingSystem.IsWindows())
             FlushFileBuffers(handle, path);

@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using RaftLog.Records;
-using RaftLog.Storage.Disks;
 
 namespace RaftLog.Cli.Records.Copying;
 
@@ -158,12 +157,16 @@ internal sealed class CheckpointFile : IDisposable
     internal void Write(CopyCheckpoint checkpoint)
     {
         var temporary = $"{Path}.tmp";
-        using (var file = new FileStream(temporary, FileMode.Create, FileAccess.Write))
-        {
-            JsonSerializer.Serialize(file, checkpoint, CheckpointJson.Default.CopyCheckpoint);
-            file.Flush();
-            FileSync.SyncAll(file.SafeFileHandle, temporary);
-        }
+
+        // A synchronous write reports a disk error. On Unix, .NET ignores the error of a separate fsync.
+        using (
+            var file = File.OpenHandle(temporary, FileMode.Create, FileAccess.Write, options: FileOptions.WriteThrough)
+        )
+            RandomAccess.Write(
+                file,
+                JsonSerializer.SerializeToUtf8Bytes(checkpoint, CheckpointJson.Default.CopyCheckpoint),
+                0
+            );
 
         File.Move(temporary, Path, overwrite: true);
     }
