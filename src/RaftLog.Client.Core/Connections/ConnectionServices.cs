@@ -10,6 +10,8 @@ internal sealed record ConnectionServices(RaftLogClientOptions Options, PayloadP
     /// <summary>Null unless tokens come from an OIDC issuer.</summary>
     internal OidcTokenCache? Tokens { get; } = Options.Sasl?.Oidc?.NewCache(Options);
 
+    internal SaltedPasswordCache SaltedPasswords { get; } = new();
+
     /// <summary>True once a stream to a broker has opened, which shows that the TLS options are right.</summary>
     internal bool HasConnected { get; set; }
 }

@@ -60,6 +60,28 @@ public class ScramConversationTests
             StringComparison.Ordinal
         );
 
+    [Fact]
+    public void A_salted_password_is_reused_only_for_the_same_inputs()
+    {
+        (HashAlgorithmName Hash, string Password, byte[] Salt, int Iterations)[] inputs =
+        [
+            (HashAlgorithmName.SHA256, "pencil", [1], 1),
+            (HashAlgorithmName.SHA512, "pencil", [1], 1),
+            (HashAlgorithmName.SHA512, "pen", [1], 1),
+            (HashAlgorithmName.SHA512, "pen", [2], 1),
+            (HashAlgorithmName.SHA512, "pen", [2], 2),
+        ];
+        var cache = new SaltedPasswordCache();
+
+        foreach (var (hash, password, salt, iterations) in inputs)
+        {
+            var salted = cache.Get(hash, password, salt, iterations);
+
+            Assert.Equal(Rfc2898DeriveBytes.Pbkdf2(password, salt, iterations, hash, salted.Length), salted.ToArray());
+            Assert.True(salted.Equals(cache.Get(hash, password, [.. salt], iterations)), "derived again");
+        }
+    }
+
     private static ScramConversation Begin(string username) =>
-        new("SCRAM-SHA-256", HashAlgorithmName.SHA256, username, "pencil", "rOprNGfwEbeRWgbNEkqO");
+        new("SCRAM-SHA-256", HashAlgorithmName.SHA256, username, "pencil", "rOprNGfwEbeRWgbNEkqO", new());
 }

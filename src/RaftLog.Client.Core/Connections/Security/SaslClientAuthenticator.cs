@@ -21,7 +21,7 @@ internal static class SaslClientAuthenticator
     {
         var timeout = services.Options.RequestTimeout;
         // Sasl is not null: the callers have checked it.
-        var conversation = CreateConversation(services.Options.Sasl!, services.Tokens);
+        var conversation = CreateConversation(services.Options.Sasl!, services);
         await HandshakeAsync(connection, conversation.Mechanism, timeout, ct).ConfigureAwait(false);
         var lifetimeMs = 0L;
         try
@@ -61,13 +61,13 @@ internal static class SaslClientAuthenticator
         return lifetimeMs > 0 ? TimeSpan.FromMilliseconds(Math.Min(lifetimeMs, int.MaxValue)) : null;
     }
 
-    private static ISaslConversation CreateConversation(SaslOptions options, OidcTokenCache? tokens) =>
+    private static ISaslConversation CreateConversation(SaslOptions options, ConnectionServices services) =>
         options.Mechanism switch
         {
             // Validation guarantees that each mechanism's options are set.
             SaslMechanism.Plain => new PlainConversation(options.Username!, options.Password!),
             SaslMechanism.OAuthBearer => new BearerConversation(
-                tokens is null ? options.TokenProvider! : tokens.GetAsync,
+                services.Tokens is { } tokens ? tokens.GetAsync : options.TokenProvider!,
                 options.Extensions
             ),
             SaslMechanism.ScramSha256 => new ScramConversation(
@@ -75,14 +75,16 @@ internal static class SaslClientAuthenticator
                 HashAlgorithmName.SHA256,
                 options.Username!,
                 options.Password!,
-                ScramConversation.NewNonce()
+                ScramConversation.NewNonce(),
+                services.SaltedPasswords
             ),
             _ => new ScramConversation(
                 "SCRAM-SHA-512",
                 HashAlgorithmName.SHA512,
                 options.Username!,
                 options.Password!,
-                ScramConversation.NewNonce()
+                ScramConversation.NewNonce(),
+                services.SaltedPasswords
             ),
         };
 

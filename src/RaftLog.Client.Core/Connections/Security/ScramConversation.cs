@@ -13,12 +13,14 @@ namespace RaftLog.Client.Connections.Security;
 /// <param name="username">The user.</param>
 /// <param name="password">The password.</param>
 /// <param name="nonce">A unique string of printable characters without commas.</param>
+/// <param name="saltedPasswords">The client's cache.</param>
 internal sealed class ScramConversation(
     string mechanism,
     HashAlgorithmName hash,
     string username,
     string password,
-    string nonce
+    string nonce,
+    SaltedPasswordCache saltedPasswords
 ) : ISaslConversation
 {
     /// <summary>
@@ -80,8 +82,8 @@ internal sealed class ScramConversation(
 
         var finalWithoutProof = $"c={Convert.ToBase64String(Encoding.UTF8.GetBytes(Header))},r={serverNonce}";
         var authMessage = Encoding.UTF8.GetBytes($"{_clientFirstBare},{serverFirst},{finalWithoutProof}");
-        var salted = ScramKeyDerivation.SaltPassword(hash, Encoding.UTF8.GetBytes(password), salt, iterations);
-        var (clientKey, storedKey, serverKey) = ScramKeyDerivation.DeriveKeys(hash, salted);
+        var salted = saltedPasswords.Get(hash, password, salt, iterations);
+        var (clientKey, storedKey, serverKey) = ScramKeyDerivation.DeriveKeys(hash, salted.Span);
         var proof = CryptographicOperations.HmacData(hash, storedKey, authMessage);
         for (var i = 0; i < proof.Length; i++)
             proof[i] ^= clientKey[i];
