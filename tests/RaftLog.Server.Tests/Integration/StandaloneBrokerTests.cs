@@ -197,9 +197,15 @@ public sealed class StandaloneBrokerTests
         await using var broker = await StartAsync(new MemoryDisk());
         using var http = new HttpClient { BaseAddress = new Uri($"http://{broker.AdminEndpoint}") };
 
-        var metrics = await http.GetStringAsync("/metrics", TestContext.Current.CancellationToken);
+        // The disk's series appear last, with its first sample.
+        var metrics = "";
+        await Waiting.UntilAsync(async () =>
+        {
+            metrics = await http.GetStringAsync("/metrics", TestContext.Current.CancellationToken);
+            return metrics.Contains("raftlog_disk_full{", StringComparison.Ordinal);
+        });
 
-        Assert.InRange(metrics.Split('\n').Count(static line => line.Length > 0 && line[0] != '#'), 50, 170);
+        Assert.InRange(metrics.Split('\n').Count(static line => line.Length > 0 && line[0] != '#'), 50, 176);
     }
 
     [Fact]
