@@ -211,11 +211,8 @@ internal static class Suites
                 ).RunAsync()
             )
         ),
-        new(
-            "upgrade",
-            "Upgrades a cluster of the previous release under load.",
-            [PreviousBroker, Level.Default(FormatLevel.Tiering)],
-            run => new UpgradeSuite(run.Get(Broker), run.Get(PreviousBroker), run.Get(Level), run.Verdict).RunAsync()
+        new("upgrade", "Upgrades a cluster of the previous release under load.", [PreviousBroker, Level], run =>
+            new UpgradeSuite(run.Get(Broker), run.Get(PreviousBroker), run.Get(Level), run.Verdict).RunAsync()
         ),
         new("record-fixtures", "Records the stored data of a released broker.", [Level, Output], run =>
             new FixtureRecorder(run.Get(Broker), run.Get(Level), run.Get(Output), run.Verdict).RunAsync()
