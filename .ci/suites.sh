@@ -1,8 +1,7 @@
-# Sourced by .ci/run: runs suites, adds up their counts and prints the summary.
+# Runs suites, adds up their counts and prints the summary.
 # A suite is any command whose last count has the form "N passed, N failed, N skipped".
 # shellcheck shell=bash
 passed=0 failed=0 skipped=0
-pattern=""
 
 # A suite that runs longer than this fails. No suite is skipped or shortened for lack of time.
 suite_timeout=30m
@@ -18,13 +17,16 @@ step() {
   printf '\n== %s (at %s s)\n' "$step_name" "$SECONDS"
 }
 
-selected_count=0
-selected() { grep -qE -- "$pattern" <<<"$1" && selected_count=$((selected_count + 1)); }
-
 # fail NAME REASON
 fail() {
   failed=$((failed + 1))
   echo "$1: $2" >>"$work/failures"
+}
+
+# abort NAME REASON: fails and ends the run.
+abort() {
+  fail "$@"
+  finish
 }
 
 # skip NAME REASON: a prerequisite is missing.
@@ -65,7 +67,6 @@ logged() {
 suite() {
   local name=$1
   shift
-  selected "$name" || return 0
   step "$name"
   logged "$@"
   tally "$name" $? "$work/output"
@@ -74,7 +75,6 @@ suite() {
 background_names=() background_pids=()
 # background_suite NAME COMMAND...: a CPU-bound suite. It runs at the lowest priority beside the following suites, which mostly wait.
 background_suite() {
-  selected "$1" || return 0
   timeout -k 10 "$suite_timeout" nice -n 19 "${@:2}" >"$work/background-${#background_pids[@]}" 2>&1 &
   background_names+=("$1") background_pids+=("$!")
 }
@@ -91,13 +91,14 @@ await_background_suites() {
   background_names=() background_pids=()
 }
 
-# finish [NOTE]: prints the summary and exits, with 0 if nothing failed.
+last_note=""
+# Prints the summary, with $last_note before the count, and exits with 0 if nothing failed.
 finish() {
   step "durations"
-  sort -rn "$work/times"
+  [ ! -s "$work/times" ] || sort -rn "$work/times"
   printf '%5d s  in total\n' "$SECONDS"
   [ ! -s "$work/skips" ] || { printf '\n== skipped\n' && cat "$work/skips"; }
   [ ! -s "$work/failures" ] || { printf '\n== failures\n' && cat "$work/failures"; }
-  printf '\n%s%s passed, %s failed, %s skipped\n' "${1:+$1$'\n'}" "$passed" "$failed" "$skipped"
+  printf '\n%s%s passed, %s failed, %s skipped\n' "${last_note:+$last_note$'\n'}" "$passed" "$failed" "$skipped"
   exit $((failed > 0))
 }

@@ -2,7 +2,7 @@
 # Runs the pods of the Helm chart and the plain manifest as processes in network namespaces.
 #   tests/programs/kubernetes.sh BROKER CLI
 # VARIANTS selects the clusters that run; the default is "manifest default tls secure".
-# PREVIOUS_BROKER is the executable of RaftLog 0.2.0, for the upgrade and the downgrade.
+# PREVIOUS_BROKER is the executable of a release with a lower format level, for the upgrade and the downgrade.
 # Needs root, iproute2, kcat, curl and openssl.
 set -u
 # The bridge and the replaced /etc/hosts exist only in these namespaces, which have no route to the machine's network.

@@ -1,0 +1,104 @@
+# Installs and builds what the suites need.
+# A failed installation is not fatal, because a suite reports a missing program as skipped.
+# shellcheck shell=bash
+. .ci/suites.sh
+
+# Tools and native builds stay here between runs.
+cache=$PWD/artifacts/ci
+
+# Optional files of Apache Kafka beside the checkout. The checks that use them are reported as skipped without them.
+optional_folder() { [ -n "${!1:-}" ] || [ ! -d "../shared/$2" ] || export "$1=$(realpath "../shared/$2")"; }
+optional_folder RAFTLOG_KAFKA peers/kafka
+optional_folder RAFTLOG_KAFKA_STREAMS peers/streams
+optional_folder RAFTLOG_KAFKA_SCHEMAS kafka-protocol/messages
+
+# install_packages DEBIAN_PACKAGE...: also installs the Kafka clients that both tiers use.
+install_packages() {
+  local runtimes=()
+  command -v javac >/dev/null || runtimes+=(default-jdk-headless)
+  command -v npm >/dev/null || runtimes+=(npm)
+  apt_install kcat curl python3-kafka python3-snappy python3-lz4 python3-zstandard "${runtimes[@]}" "$@"
+  npm_install --prefix tests/interop/kafkajs || echo "npm install failed"
+}
+
+apt_install() {
+  local package missing=()
+  for package; do dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing+=("$package"); done
+  if [ ${#missing[@]} -gt 0 ] && command -v apt-get >/dev/null; then
+    { timeout 5m apt-get update -qq && DEBIAN_FRONTEND=noninteractive timeout 15m apt-get install -y -qq "${missing[@]}"; } >"$work/apt" 2>&1 || tail -5 "$work/apt"
+  fi
+}
+
+npm_install() { timeout 5m npm install --ignore-scripts --no-audit --no-fund --silent "$@"; }
+
+# conda_install FOLDER PACKAGE...: installs from conda-forge into $cache/FOLDER.
+conda_install() {
+  [ -d "$cache/$1" ] || timeout 10m micromamba create -q -y -p "$cache/$1" -c conda-forge "${@:2}" >/dev/null || { rm -rf "${cache:?}/$1" && false; }
+}
+
+# install_tool NAME: makes a tool that few suites need available, through PATH or its variable.
+install_tool() {
+  case $1 in
+    # Debian's kafka-python is too old for read_committed.
+    kafka-python) conda_install python kafka-python=2.3.0 && export RAFTLOG_PYTHON=$cache/python/bin/python ;;
+    dotnet8) conda_install dotnet8 dotnet-runtime=8 && export RAFTLOG_DOTNET8=$cache/dotnet8/lib/dotnet/dotnet ;;
+    helm) conda_install helm kubernetes-helm && PATH=$cache/helm/bin:$PATH ;;
+    helm3) conda_install helm3 'kubernetes-helm<4' && PATH=$cache/helm3/bin:$PATH ;;
+    kubernetes) conda_install kubernetes kubernetes-server kubernetes-client etcd && PATH=$cache/kubernetes/bin:$PATH ;;
+    s3) conda_install s3 seaweedfs garage && PATH=$PATH:$cache/s3/bin ;;
+    azurite) npm_install --prefix "$cache/azurite" azurite@3.37.0 && PATH=$PATH:$cache/azurite/node_modules/.bin ;;
+    arm64) apt_install qemu-user clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross ;;
+    schema-clients) npm_install --prefix tests/interop/schemaregistry ;;
+    pwsh) timeout 5m dotnet tool install PowerShell --version 7.6.10 --tool-path "$cache/pwsh" >/dev/null && PATH=$PATH:$cache/pwsh ;;
+    *) abort "install_tool" "there is no tool '$1'" ;;
+  esac
+}
+
+# Runtime settings for MSBuild and the compiler: fewer garbage collections, and less recompiling of their own code. The
+# numbers are hexadecimal.
+for_compilers=(env DOTNET_gcConcurrent=0 DOTNET_GCDynamicAdaptationMode=0 DOTNET_GCgen0size=8000000 DOTNET_TC_CallCountThreshold=200)
+
+# build PROPERTY=VALUE: builds the solution.
+build() {
+  step "build"
+  logged "${for_compilers[@]}" dotnet build RaftLog.sln -c Release -v q -nologo -p:"$1" || abort "build" "see the compiler's errors above"
+}
+
+# A hash of every file that a native executable is built from, committed or not.
+product_hash() {
+  git ls-files -z --cached --others --exclude-standard src broker clients 'Directory.*' global.json ':!*.md' |
+    xargs -0 sha256sum 2>/dev/null | cat - <(dotnet --version) | sha256sum
+}
+
+# publish PROJECT EXECUTABLE: builds a native executable, as shipped, unless an earlier run has built it from the same files.
+# Without a linker or the AOT compiler's packages, the suites use the JIT build.
+publish() {
+  local folder=${2%/*} hash
+  local command=(logged dotnet publish "$1" -c Release -o "$folder" -v q -nologo)
+  hash=$(product_hash)
+  [ "$(cat "$folder.hash" 2>/dev/null)" != "$hash" ] || return 0
+  step "native build of $1"
+  rm -rf "$folder" "$folder.hash"
+  if "${command[@]}"; then
+    echo "$hash" >"$folder.hash"
+  elif grep -qE 'error NU110[12]|Platform linker .* not found' "$work/output" && "${command[@]}" -p:PublishAot=false; then
+    skip "native build of $1" "needs gcc and the AOT compiler's packages"
+  else
+    abort "native build of $1" "see the errors above"
+  fi
+}
+
+# release_broker COMMIT: prints the path at which build_release puts that release's broker.
+release_broker() { echo "$cache/releases/$1/raftlog-broker"; }
+
+# build_release COMMIT: builds that release's broker, without Native AOT. Fails if the clone lacks the commit.
+build_release() {
+  local source=$work/release-$1
+  [ ! -x "$(release_broker "$1")" ] || return 0
+  git cat-file -e "$1^{commit}" 2>/dev/null || return
+  step "build of release $1"
+  mkdir -p "$source" "$cache/releases" && git archive "$1" | tar -x -C "$source"
+  logged dotnet build "$source/broker" -c Release -v q -nologo -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false ||
+    abort "build of release $1" "see the compiler's errors above"
+  mv "$source/broker/bin/Release/net10.0" "$cache/releases/$1"
+}
