@@ -201,7 +201,7 @@ public partial class ProjectGraphTests
         foreach (var project in new[] { "Raft", "Coordination", "Configs" })
         {
             var text = Repository.Read($"src/RaftLog.{project}/RaftLog.{project}.csproj");
-            Assert.Contains("PureProjects.BannedSymbols.txt", text, StringComparison.Ordinal);
+            Assert.Contains("BannedSymbols.PureProjects.txt", text, StringComparison.Ordinal);
             Assert.Contains("Microsoft.CodeAnalysis.BannedApiAnalyzers", text, StringComparison.Ordinal);
         }
     }
