@@ -22,11 +22,14 @@ internal sealed class LeaderRules
         Clock = new LeaderClock(state.Options.ElectionTimeoutTicks);
         _snapshots = new SnapshotSender(state, Clock);
         _witnesses = new WitnessReplication(state, Peers);
+        Space = new FreeSpaceRules(state, Peers);
     }
 
     public PeerSet Peers { get; }
 
     public LeaderClock Clock { get; }
+
+    public FreeSpaceRules Space { get; }
 
     public long TicksUntilHeartbeat => _heartbeatAt + _state.Options.HeartbeatTicks - _state.Now;
 
@@ -68,6 +71,7 @@ internal sealed class LeaderRules
 
         Clock.Start(_state.Now);
         _witnesses.Start();
+        Space.Start();
         _uncommitted.Clear();
         _heartbeatAt = _state.Now;
         _heartbeatDue = false;
@@ -197,7 +201,7 @@ internal sealed class LeaderRules
         // its commit index.
         if (
             peer.State == ProgressState.Replicate
-            && peer.Match == _state.Log.LastIndex
+            && (peer.Match == _state.Log.LastIndex || Space.IsPaused(peer))
             && message.MatchIndex < peer.Match
         )
             SendAppend(peer, peer.Next - 1, urgent: true);
@@ -314,7 +318,7 @@ internal sealed class LeaderRules
             return false;
         if (peer.IsWitness)
             return true;
-        if (_witnesses.IsAheadOf(peer))
+        if (_witnesses.IsAheadOf(peer) || Space.IsPaused(peer))
             return false;
         return peer.Ackable >= _state.Log.LastIndex
             || (!peer.IsBehind && _state.Now - peer.CaughtUpAt <= _state.Options.InSyncTicks);
@@ -339,6 +343,7 @@ internal sealed class LeaderRules
         {
             IsHeldBack = IsOutOfBudget(peer),
             IsUnreachable = peer.IsLost,
+            LacksSpace = Space.LacksSpace(peer),
         };
     }
 
@@ -433,7 +438,7 @@ internal sealed class LeaderRules
         }
 
         var sent = false;
-        while (peer.Next <= _state.Log.LastIndex && !peer.IsWindowFull)
+        while (peer.Next <= _state.Log.LastIndex && !IsWindowFull(peer))
         {
             var last = Limit(peer);
             if (last < peer.Next || IsThrottled(peer, last))
@@ -452,6 +457,10 @@ internal sealed class LeaderRules
         )
             SendAppend(peer, peer.Next - 1, urgent: false);
     }
+
+    /// <summary>A member without space may drop what it gets, so it gets one message at a time.</summary>
+    private bool IsWindowFull(Progress peer) =>
+        peer.IsWindowFull || (Space.LacksSpace(peer) && peer.Next > peer.Match + 1);
 
     /// <summary>
     /// Throttles learner catch-up. A message that reaches the log end is exempt; otherwise the learner could never keep
@@ -478,7 +487,7 @@ internal sealed class LeaderRules
                 LogIndex.Max(_witnesses.EndFor(peer), peer.Next - 1),
                 peer.Next + WitnessReplication.IndexesMax
             );
-        return peer.Next > _state.Log.LastIndex
+        return peer.Next > _state.Log.LastIndex || Space.IsPaused(peer)
             ? peer.Next - 1
             : _state.Log.LimitBytes(peer.Next, _state.Options.MaxAppendBytes);
     }
@@ -564,6 +573,7 @@ internal sealed class LeaderRules
             Payload = payload,
         };
         _state.Log.Append(entry);
+        Space.Appended(entry);
         _uncommitted.Add(entry.Index, entry.PayloadLength);
     }
 }

@@ -54,6 +54,12 @@ public readonly record struct PeerProgress(
     public bool IsUnreachable { get; init; }
 
     /// <summary>
+    /// True for a voter whose disk is full, and for a learner whose disk is low on space; see
+    /// <see cref="RaftNode.SpaceLevels"/>.
+    /// </summary>
+    public bool LacksSpace { get; init; }
+
+    /// <summary>
     /// True when a new configuration may depend on this member: it responds, is not suspect, and is in sync if it
     /// votes.
     /// </summary>

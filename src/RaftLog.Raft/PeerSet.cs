@@ -82,9 +82,17 @@ internal sealed class PeerSet(ReplicaState state)
     /// </summary>
     public LogIndex AckableWithWitnesses() => AckableByQuorum(fromWitnesses: long.MaxValue);
 
+    /// <summary>
+    /// Like <see cref="AckableWithWitnesses"/>, but assumes that unreachable voters have acknowledged nothing.
+    /// </summary>
+    public LogIndex AckableByReachableQuorum() => AckableByQuorum(fromWitnesses: long.MaxValue, skipsLost: true);
+
+    /// <summary>True if the voters that match form a majority (of both sets in a joint phase).</summary>
+    public bool IsMajority(Func<Progress, bool> matches) =>
+        IsMajority(_incoming, matches) && (_outgoing.Length == 0 || IsMajority(_outgoing, matches));
+
     /// <summary>True if the reachable non-witness voters form a majority (of both sets in a joint phase).</summary>
-    public bool HasEnoughCopies() =>
-        HasEnoughCopies(_incoming) && (_outgoing.Length == 0 || HasEnoughCopies(_outgoing));
+    public bool HasEnoughCopies() => IsMajority(static voter => !voter.IsWitness && !voter.IsLost);
 
     /// <summary>See <see cref="RaftNode.HasSpareFollower"/>.</summary>
     public bool HasSpareFollower()
@@ -112,28 +120,31 @@ internal sealed class PeerSet(ReplicaState state)
         return _outgoing.Length == 0 ? sequence : Math.Min(sequence, SequenceAckedBy(_outgoing));
     }
 
-    private static bool HasEnoughCopies(Progress[] voters)
+    private static bool IsMajority(Progress[] voters, Func<Progress, bool> matches)
     {
-        var copies = 0;
+        var count = 0;
         foreach (var voter in voters)
         {
-            if (!voter.IsWitness && !voter.IsLost)
-                copies++;
+            if (matches(voter))
+                count++;
         }
 
-        return copies >= Quorum.MajorityOf(voters.Length);
+        return count >= Quorum.MajorityOf(voters.Length);
     }
 
     /// <param name="fromWitnesses">
     /// The index to assume for every witness, or null to use the acknowledged index.
     /// </param>
-    private LogIndex AckableByQuorum(long? fromWitnesses)
+    /// <param name="skipsLost">True to assume index 0 for every unreachable voter.</param>
+    private LogIndex AckableByQuorum(long? fromWitnesses, bool skipsLost = false)
     {
-        var index = AckableBy(_incoming, fromWitnesses);
-        return new LogIndex(_outgoing.Length == 0 ? index : Math.Min(index, AckableBy(_outgoing, fromWitnesses)));
+        var index = AckableBy(_incoming, fromWitnesses, skipsLost);
+        return new LogIndex(
+            _outgoing.Length == 0 ? index : Math.Min(index, AckableBy(_outgoing, fromWitnesses, skipsLost))
+        );
     }
 
-    private long AckableBy(Progress[] voters, long? fromWitnesses)
+    private long AckableBy(Progress[] voters, long? fromWitnesses, bool skipsLost)
     {
         var values = _scratch.AsSpan(0, voters.Length);
         for (var i = 0; i < voters.Length; i++)
@@ -142,6 +153,8 @@ internal sealed class PeerSet(ReplicaState state)
             values[i] = (voters[i].IsSelf ? state.Log.AckableIndex : voters[i].Ackable).Value;
             if (fromWitnesses is { } word && voters[i].IsWitness)
                 values[i] = word;
+            if (skipsLost && voters[i].IsLost)
+                values[i] = 0;
         }
 
         return Quorum.ReachedByMajority(values);

@@ -114,6 +114,13 @@ public readonly record struct RaftMessage
         init => ReadId = value.Value;
     }
 
+    /// <summary>TrimNotice: the new log start offset. Shares its field with <see cref="ReadId"/>.</summary>
+    public Offset LogStartOffset
+    {
+        get => new(ReadId);
+        init => ReadId = value.Value;
+    }
+
     /// <summary>Responses: true if the request was rejected.</summary>
     public bool Rejected { get; init; }
 

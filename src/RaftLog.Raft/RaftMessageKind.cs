@@ -67,4 +67,9 @@ public enum RaftMessageKind : byte
 
     /// <summary>The response to a <see cref="RepairRequest"/>.</summary>
     RepairResponse = 17,
+
+    /// <summary>
+    /// Announces a trim to a member that has no space for the entries before it. Handled by the driver, not the core.
+    /// </summary>
+    TrimNotice = 18,
 }

@@ -152,6 +152,17 @@ public sealed class RaftNode
         set => _leader.LearnerBytesPerTick = value;
     }
 
+    /// <summary>
+    /// The brokers that are short of disk space; empty by default. A leader sends records to a full voter only if it
+    /// cannot commit without that voter, and none to a learner that is low on space. May be replaced at any time
+    /// between calls.
+    /// </summary>
+    public IReadOnlyDictionary<NodeId, SpaceLevel> SpaceLevels
+    {
+        get => _leader.Space.Levels;
+        set => _leader.Space.Levels = value;
+    }
+
     /// <summary>True if this follower asks for <see cref="RaftOptions.AnnounceCommits"/> for itself.</summary>
     public bool WantsCommits
     {
@@ -569,6 +580,13 @@ public sealed class RaftNode
 
         return count;
     }
+
+    /// <summary>
+    /// False on a leader that could commit new records only with the help of a full disk. The driver should then
+    /// propose none, so that the commands that free space are not queued behind them.
+    /// </summary>
+    /// <param name="replicasMin">The number of non-witness voters, including the leader, that must store them.</param>
+    public bool HasSpaceForRecords(int replicasMin) => !IsLeader || _leader.Space.HasSpaceForRecords(replicasMin);
 
     /// <summary>The same as <see cref="EntriesAckable(LogIndex, Term)"/>.</summary>
     [Obsolete("Use EntriesAckable")]

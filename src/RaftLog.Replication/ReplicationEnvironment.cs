@@ -100,10 +100,7 @@ public sealed class ReplicationEnvironment
 
     internal ReplicationServices CreateServices(IReplicaReopener reopener, ILogger logger)
     {
-        var (disk, admission) = (
-            new DiskMonitor(Options, DiskProbe),
-            new DiskAdmission(Directory.Reserve, Options.UnwrittenBytesTotalMax)
-        );
+        var disk = new DiskMonitor(Options, DiskProbe);
         return new(Options)
         {
             Directory = Directory,
@@ -120,8 +117,9 @@ public sealed class ReplicationEnvironment
             Reopener = reopener,
             Liveness = new(Transport, Options, Random),
             Disk = disk,
-            Admission = admission,
-            Leadership = new(Options.HandoversMax, admission, disk),
+            Admission = new(Directory.Reserve, Options.UnwrittenBytesTotalMax),
+            Space = new(),
+            Leadership = new(Options.HandoversMax, disk),
         };
     }
 }

@@ -77,11 +77,12 @@ public sealed class ReplicationHost : IDisposable
         Witnesses = new(_registry, _storage, _opener, _deletions);
         Restorer = new(_storage, Rollback, _deletions, io, _services.Calendar);
         UncleanRecovery = new(_registry, _storage, Rollback, time, logger);
-        Peers = new(environment.Directory.NodeId, _registry, _services.Awake, _services.Liveness, Disk);
+        Peers = new(environment.Directory.NodeId, _registry, _services.Awake, _services.Liveness, Disk, ClusterSpace);
 
         // Single-replica groups do not count, because their leadership cannot be transferred.
         _drains = new(time, () => _registry.All.Count(static replica => replica.IsLeaderWithPeers));
-        SpaceCheck = new(_registry, _storage, _services.Admission, options.FreeDiskBytesMin, logger);
+        SpaceCheck = new(_registry, _storage, _services.Admission, ClusterSpace, options, logger);
+        SpaceCheck.Run(retriesWrites: false);
         _retention = new(
             _registry,
             _partitionServices.Shares,
@@ -128,6 +129,9 @@ public sealed class ReplicationHost : IDisposable
     /// <summary>The latency of this broker's disk, and the state of the other brokers' disks.</summary>
     public DiskMonitor Disk => _services.Disk;
 
+    /// <summary>The free disk space of all live brokers.</summary>
+    public ClusterSpace ClusterSpace => _services.Space;
+
     /// <summary>Compacts the logs.</summary>
     public Cleaner Cleaner => _partitionServices.Cleaner;
 
@@ -151,7 +155,7 @@ public sealed class ReplicationHost : IDisposable
     public IEnumerable<StateMachineReplica> StateMachineReplicas =>
         _registry.StateMachines.Select(static each => each.Value);
 
-    /// <summary>The space on the data directory's file system at the last check; null before the first check.</summary>
+    /// <summary>The space on the data directory's file system at the last check; null if unknown.</summary>
     public DiskSpace? Space => SpaceCheck.Space;
 
     /// <summary>
@@ -209,8 +213,8 @@ public sealed class ReplicationHost : IDisposable
     /// </summary>
     public bool IsStoppedDurably => _registry.IsStopped && !_hasLeftUnsynced;
 
-    /// <summary>False while produces are rejected because of low disk space.</summary>
-    public bool AcceptsProduces => !_services.Admission.IsOutOfSpace;
+    /// <summary>False while this broker's disk is full.</summary>
+    public bool AcceptsProduces => !_services.Admission.IsFull;
 
     /// <summary>Finds an open partition by name.</summary>
     public bool TryGet(TopicPartition name, [NotNullWhen(true)] out Partition? partition) =>
@@ -469,7 +473,7 @@ public sealed class ReplicationHost : IDisposable
                     _registry.ReconsiderLeading();
             }
 
-            liveness.Tick(awake.Count + firstElections.WaitingCount, Disk.Report);
+            liveness.Tick(awake.Count + firstElections.WaitingCount, Disk.Report, SpaceCheck.Report());
             awake.Tick(_services.Time, liveness.IsAnyPeerBacklogged);
             using (SendBatch.Begin())
                 firstElections.Tick();
@@ -504,9 +508,9 @@ public sealed class ReplicationHost : IDisposable
         {
             remote.Tick();
             foreach (var partition in Partitions)
-                partition.Tiering.Tick(SpaceCheck.IsLow);
+                partition.Tiering.Tick(SpaceCheck.WantsEviction);
         }
 
-        return _retention.RunIfDueAsync(isDiskFull: _services.Admission.RejectsWrites);
+        return _retention.RunIfDueAsync(isAnyDiskFull: ClusterSpace.FullBrokers.Any());
     }
 }

@@ -1,3 +1,4 @@
+using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Hosting;
 
@@ -104,8 +105,14 @@ public sealed record ReplicationOptions
     /// <summary>The time that a write may wait before the disk counts as slow; zero disables the check.</summary>
     public TimeSpan SlowDiskThreshold { get; init; }
 
-    /// <summary>The free disk space below which produces are rejected, capped at 5 % of the file system.</summary>
-    public long FreeDiskBytesMin { get; init; } = 1L << 30;
+    /// <summary><c>storage.minFreeDisk</c>, for <see cref="FreeSpaceRule.For"/>.</summary>
+    public long FreeDiskBytesMin { get; init; } = FreeSpaceRule.DefaultMinFreeDisk;
+
+    /// <summary>
+    /// The uncommitted bytes of one leading broker that this broker's disk must still write after it has become full.
+    /// The lowest value in the cluster caps every broker's <see cref="UncommittedBytesTotalMax"/>.
+    /// </summary>
+    public long InFlightBytesMax { get; init; } = long.MaxValue;
 
     /// <summary>
     /// The idle time after which an idempotent producer's state expires (<c>producer.id.expiration.ms</c>).

@@ -78,6 +78,17 @@ public sealed class SimulatorTests
         Assert.Equal(outcome.TraceHash, Cluster.RunShares(1, 4000).TraceHash);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(65)]
+    public void Freeing_space_restores_writes_whichever_disks_are_full(ulong seed)
+    {
+        var outcome = Cluster.RunFullDisks(seed);
+
+        Assert.Null(outcome.Violation);
+        Assert.Equal(1, outcome.Statistics.Reached("disks: full"));
+    }
+
     [Fact]
     public void A_seed_replays_exactly() =>
         Assert.Equal(Cluster.Run(7, 3000).TraceHash, Cluster.Run(7, 3000).TraceHash);

@@ -1,6 +1,7 @@
 using RaftLog.Replication;
 using RaftLog.Replication.Settings;
 using RaftLog.Server.Configuration;
+using RaftLog.Storage.Disks;
 
 namespace RaftLog.Simulator;
 
@@ -9,8 +10,8 @@ internal static class BrokerSettings
 {
     internal const int TickMs = 50;
 
-    internal static ReplicationOptions Replication(Swarm swarm) =>
-        swarm.Compaction?.Apply(Options(swarm)) ?? Options(swarm);
+    internal static ReplicationOptions Replication(Swarm swarm, IDisk disk) =>
+        swarm.Disks?.Apply(Options(swarm), disk) ?? swarm.Compaction?.Apply(Options(swarm)) ?? Options(swarm);
 
     internal static PartitionSettings Partition(Swarm swarm, int group) =>
         swarm.Compaction?.Apply(Settings(swarm, group)) ?? Settings(swarm, group);
@@ -51,6 +52,9 @@ internal static class BrokerSettings
             Tiering = swarm.Tiering?.Settings ?? default,
             MinInSyncReplicas = swarm.MinInSync,
             SyncsBeforeAck = !swarm.MemoryGroups[group],
-            RetentionMs = 365L * 24 * 3600 * 1000,
+
+            // A node can start with a clock that is years ahead, and the server's comparison of clocks is not
+            // simulated.
+            RetentionMs = -1,
         };
 }

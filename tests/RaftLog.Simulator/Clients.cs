@@ -74,6 +74,12 @@ internal sealed class Clients(
             On(leader, () => ReplaceLost(leader, group));
     }
 
+    internal static uint CrcOf(ReadOnlySpan<byte> batch) => BinaryPrimitives.ReadUInt32BigEndian(batch[17..]);
+
+    /// <summary>Records that a batch was acknowledged with acks=all.</summary>
+    internal void RequireCommitted(int group, Offset offset, uint crc) =>
+        _acknowledged.Add((groups[group], offset, crc));
+
     /// <summary>Checks an event's responses after the event, so that its commits are already known.</summary>
     internal void CheckAnswers()
     {
@@ -193,7 +199,7 @@ internal sealed class Clients(
         producer.IsWaiting = true;
         producer.SentAt = world.Now;
         var batch = Build(producer);
-        var crc = BinaryPrimitives.ReadUInt32BigEndian(batch.Payload.Span[17..]);
+        var crc = CrcOf(batch.Payload.Span);
         var observer = new Observer(this, node, producer, producer.Id, producer.Value, crc);
         world.Note("produce", producer.Group, producer.Id, producer.Sequence, crc);
         world.AtAnyIncarnation(node, World.Ms(world.Random.Next(100) / 100.0), () =>
@@ -268,8 +274,7 @@ internal sealed class Clients(
             return;
         }
 
-        var group = groups[producer.Group];
-        _acknowledged.Add((group, outcome.BaseOffset, crc));
+        RequireCommitted(producer.Group, outcome.BaseOffset, crc);
         world.Statistics.Sometimes("produce acknowledged");
         if (!isCurrent)
         {
@@ -388,10 +393,7 @@ internal sealed class Clients(
         {
             var batch = memory.Span;
             var offset = new Offset(BinaryPrimitives.ReadInt64BigEndian(batch));
-            if (
-                !committed.Holds(offset, BinaryPrimitives.ReadUInt32BigEndian(batch[17..]))
-                && committed.Compaction?.IsRestOfCommitted(batch) != true
-            )
+            if (!committed.Holds(offset, CrcOf(batch)) && committed.Compaction?.IsRestOfCommitted(batch) != true)
                 throw new ViolationException(
                     "ConsumersSeeWhatIsCommitted",
                     $"node {node.Id} {groups[group]} serves a batch at {offset} that is not committed there"

@@ -9,7 +9,7 @@ public sealed partial class Cluster
 
     /// <summary>Runs share groups, transactions and compaction under all faults that lose no committed data.</summary>
     public static Outcome RunShares(ulong seed, long events, TextWriter? trace = null) =>
-        new Cluster(Swarm.FirstWideSeed + (4 * seed) + 2, trace, isOutage: false, keepsData: true).Run(cluster =>
+        new Cluster(Swarm.FirstWideSeed + (4 * seed) + 2, trace, RunKind.Shares).Run(cluster =>
             cluster.RunShares(events)
         );
 

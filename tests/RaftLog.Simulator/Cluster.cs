@@ -45,10 +45,11 @@ public sealed partial class Cluster
     /// <summary>Null except in an outage run.</summary>
     private readonly MetadataGroup? _metadata;
 
-    private Cluster(ulong seed, TextWriter? trace, bool isOutage, bool keepsData = false)
+    private Cluster(ulong seed, TextWriter? trace, RunKind kind)
     {
+        var isOutage = kind == RunKind.Outage;
         _world = new World(isOutage ? ~seed : seed, trace);
-        _swarm = new Swarm(seed, _world.Random, isOutage, keepsData);
+        _swarm = new Swarm(seed, _world.Random, kind);
         trace?.WriteLine(_swarm);
         _invariants = new Invariants(_world, _swarm, _machines) { ReplicaFailed = RestartLater };
         _network = new Network(_world, _swarm, _invariants);
@@ -102,7 +103,7 @@ public sealed partial class Cluster
     /// </summary>
     public static Outcome Run(ulong seed, long events, TextWriter? trace = null)
     {
-        var first = new Cluster(seed, trace, isOutage: false).Run(cluster =>
+        var first = new Cluster(seed, trace, RunKind.General).Run(cluster =>
         {
             cluster.Break(events);
             cluster.Recover();
@@ -116,7 +117,7 @@ public sealed partial class Cluster
         });
         if (first.Violation is not null || seed is < Swarm.FirstWideSeed or >= Swarm.FirstTieredSeed)
             return first;
-        var second = new Cluster(seed, trace, isOutage: true).Run(static cluster => cluster.RunOutage());
+        var second = new Cluster(seed, trace, RunKind.Outage).Run(static cluster => cluster.RunOutage());
         second.Statistics.Add(first.Statistics);
         return second with { TraceHash = first.TraceHash ^ second.TraceHash };
     }

@@ -250,6 +250,8 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
             case ReplicaHealth.DiskFull:
                 world.Statistics.Sometimes("disk full");
                 return world.Now < node.FullDiskUntil;
+            case ReplicaHealth.Closed:
+                return node.DeletedGroup == group;
             case ReplicaHealth.Failed when node.MayHaveFailed || node.IsCorruptionExpected[group]:
                 world.Statistics.Sometimes("replica failed by a sync");
                 ReplicaFailed?.Invoke(node);

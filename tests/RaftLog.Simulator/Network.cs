@@ -20,6 +20,7 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
     /// </summary>
     private const int PendingLossReportsMax = 8;
     private readonly Dictionary<(int Sender, int Incarnation, NodeId Peer), int> _lossReports = [];
+    private readonly Dictionary<(NodeId From, NodeId To), long> _lastArrivals = [];
     private readonly HashSet<(int From, int To)> _cuts = [];
     private readonly (double Rate, long Until)[] _weather = new (double, long)[(int)FaultKind.Reordering + 1];
 
@@ -62,7 +63,9 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
         }
 
         var entries = new List<LogEntry>();
-        if (source.TryReadFromMemory(message.PrevIndex + 1, message.LastIndex, FrameBytesMax, entries))
+        if (swarm.KeepsMessageOrder)
+            SendInOrder(sender, group, message, source);
+        else if (source.TryReadFromMemory(message.PrevIndex + 1, message.LastIndex, FrameBytesMax, entries))
             SendRange(sender, group, message, entries, source);
         else
             ReadLater(sender, group, message, source);
@@ -75,6 +78,19 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
             var entries = new List<LogEntry>();
             if (source.TryRead(message.Term, message.PrevIndex + 1, message.LastIndex, FrameBytesMax, entries))
                 SendRange(sender, group, message, entries, source);
+        });
+
+    /// <summary>Reads and sends a whole append in one event, so that no later append overtakes a part of it.</summary>
+    private void SendInOrder(Node sender, RaftGroupId group, RaftMessage message, IEntrySource source) =>
+        world.At(sender, 0, () =>
+        {
+            for (List<LogEntry> entries = []; message.PrevIndex < message.LastIndex; entries.Clear())
+            {
+                if (!source.TryRead(message.Term, message.PrevIndex + 1, message.LastIndex, int.MaxValue, entries))
+                    return;
+                Transmit(sender, group, message with { LastIndex = entries[^1].LastIndex }, [.. entries]);
+                message = message with { PrevIndex = entries[^1].LastIndex, PrevTerm = entries[^1].Term };
+            }
         });
 
     private void SendRange(
@@ -118,6 +134,13 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
     private void Schedule(Node sender, RaftGroupId group, RaftMessage message, LogEntry[] entries)
     {
         var delay = Delay();
+        if (swarm.KeepsMessageOrder)
+        {
+            var link = (message.From, message.To);
+            _lastArrivals[link] = Math.Max(_lastArrivals.GetValueOrDefault(link), world.Now + delay);
+            delay = _lastArrivals[link] - world.Now;
+        }
+
         if (!Nodes.TryGetValue(message.To.Value, out var receiver))
             return;
         var (from, to) = (sender.Incarnation, receiver.Incarnation);

@@ -5,6 +5,7 @@ using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
 using RaftLog.Simulation;
 using RaftLog.Simulator.Claims;
+using RaftLog.Simulator.FullDisks;
 using RaftLog.Simulator.Outages;
 using RaftLog.Simulator.Tiering;
 using RaftLog.Storage.Disks;
@@ -55,6 +56,8 @@ internal sealed class Node
         IsRefillExpected = new bool[swarm.Groups];
         (Disk, _uuid) = NewCopy();
         ReadErrors = new ReadErrors(world, this);
+        if (swarm.Disks is { } disks)
+            (Disk.CapacityBytes, FullDiskUntil) = (disks.CapacityOf(id), long.MaxValue);
     }
 
     internal int Id { get; }
@@ -112,6 +115,15 @@ internal sealed class Node
     internal long FullDiskUntil { get; private set; } = -1;
 
     internal SimulatedDisk Disk { get; private set; }
+
+    /// <summary>The running process's disk reserve.</summary>
+    internal DiskReserve Reserve => _directory!.Reserve;
+
+    /// <summary>The size of the file that <see cref="GiveFreeSpaceToOtherWriter"/> has written.</summary>
+    internal long OtherWriterBytes { get; private set; }
+
+    /// <summary>The group whose topic was deleted; null for none.</summary>
+    internal int? DeletedGroup { get; private set; }
 
     internal ReplicationHost? Host { get; private set; }
 
@@ -392,6 +404,19 @@ internal sealed class Node
         Disk.CapacityBytes = Disk.UsedBytes + _world.Random.Next(3000);
     }
 
+    internal void GiveFreeSpaceToOtherWriter()
+    {
+        using var file = Disk.Open("other.bin", DiskOpenMode.OpenOrCreate);
+        file.Allocate(OtherWriterBytes = Disk.GetSpace().Free);
+    }
+
+    /// <summary>Deletes a group's replica. The node must not restart afterwards.</summary>
+    internal void DeleteGroup(int group)
+    {
+        DeletedGroup = group;
+        Host!.DeletePartitions([(Replicas[group].Id, new TopicPartition("t", group))]);
+    }
+
     /// <summary>Replaces the disk with an empty one. The node's replicas get a new identity.</summary>
     internal void Wipe()
     {
@@ -570,6 +595,8 @@ internal sealed class Node
         var wal = SimulatedWal.Open(_world, _swarm, directory, journal, workers, () => _hadInvalidWalEnd = true);
         DistrustAfterPowerCut(directory, journal);
         _checkpoint?.Invalidate();
+        if (_swarm.Disks is not null)
+            directory.Reserve.TargetBytes = DiskSwarm.BudgetOf(Disk).ReserveBytes;
         (_workers, _journal) = (workers, journal);
         var probe = new DiskProbe(Disk, workers);
         probe.Enable();
@@ -589,7 +616,7 @@ internal sealed class Node
                 Time = _clock!,
                 Loggers = Errors,
                 Remote = _swarm.Tiering?.Open(this, _clock!),
-                Options = BrokerSettings.Replication(_swarm),
+                Options = BrokerSettings.Replication(_swarm, Disk),
                 Checkpoint = _checkpoint,
                 Checkpoints = checkpoints,
             }

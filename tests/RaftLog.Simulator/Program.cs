@@ -7,7 +7,8 @@ try
     {
         ["ci", .. var rest] => ContinuousIntegration.Run(Arguments.Parse(rest)),
         ["replay", .. var rest] => ReplayRun.Run(Arguments.Parse(rest)),
-        ["shares", .. var rest] => ShareRun.Run(Arguments.Parse(rest)),
+        ["shares", .. var rest] => FeatureRun.Shares(Arguments.Parse(rest)),
+        ["disks", .. var rest] => FeatureRun.FullDisks(Arguments.Parse(rest)),
         ["backups", .. var rest] => BackupModelRun.Run(Arguments.Parse(rest)),
         ["scope", .. var rest] => ScopeRun.Run(Arguments.Parse(rest)),
         ["elections", .. var rest] => ScopeRun.RunElections(Arguments.Parse(rest)),

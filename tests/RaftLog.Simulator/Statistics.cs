@@ -34,6 +34,15 @@ public sealed class Statistics
     /// <summary>Returns the hit count of a coverage point.</summary>
     public long Reached(string point) => _sometimes.GetValueOrDefault(point);
 
+    /// <summary>Lists the hit counts of the coverage points that have a prefix.</summary>
+    internal string Describe(string prefix) =>
+        string.Join(
+            ", ",
+            from point in _sometimes.Keys.Order(StringComparer.Ordinal)
+            where point.StartsWith(prefix, StringComparison.Ordinal)
+            select $"{point[prefix.Length..]} {Reached(point)}"
+        );
+
     internal void Fault(FaultKind kind) => _faults[(int)kind]++;
 
     internal void Sometimes(string point) =>

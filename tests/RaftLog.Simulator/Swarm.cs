@@ -1,5 +1,6 @@
 using RaftLog.Simulation;
 using RaftLog.Simulator.Compaction;
+using RaftLog.Simulator.FullDisks;
 using RaftLog.Simulator.Tiering;
 
 namespace RaftLog.Simulator;
@@ -40,11 +41,16 @@ internal sealed class Swarm
         FaultKind.ReadError,
     ];
 
-    internal Swarm(ulong seed, DeterministicRandom random, bool isOutage, bool keepsData = false)
+    internal Swarm(ulong seed, DeterministicRandom random, RunKind kind)
     {
-        IsOutage = isOutage;
+        var isOutage = IsOutage = kind == RunKind.Outage;
         HasTransactions = !isOutage && seed >= FirstWideSeed && seed % 2 == 0;
-        int[] sizes = isOutage ? [2, 3, 3, 3, 4] : [1, 2, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7];
+        int[] sizes = kind switch
+        {
+            RunKind.Outage => [2, 3, 3, 3, 4],
+            RunKind.FullDisks => [1, 2, 2, 3, 3, 3, 3, 3, 5],
+            _ => [1, 2, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7],
+        };
         Nodes = sizes[random.Next(sizes.Length)];
         IsWide = seed >= FirstWideSeed;
         HasFlakyDisks = seed is >= FirstFlakyDiskSeed and < FirstTieredSeed;
@@ -59,8 +65,8 @@ internal sealed class Swarm
         Faults =
         [
             .. Enum.GetValues<FaultKind>()
-                .Where(kind => (HasFlakyDisks || kind < FaultKind.HungDisk) && random.Chance(enabled))
-                .SelectMany(kind => Enumerable.Repeat(kind, WeightOf(kind))),
+                .Where(fault => (HasFlakyDisks || fault < FaultKind.HungDisk) && random.Chance(enabled))
+                .SelectMany(fault => Enumerable.Repeat(fault, WeightOf(fault))),
         ];
         FaultIntervalMs = 80 + random.Next(1250);
         OperationIntervalMs = (HasTransactions ? 20 : 1) + random.Next(40);
@@ -86,13 +92,13 @@ internal sealed class Swarm
         // replica.
         if (HasWitness && random.Chance(0.5))
             MinInSync = (InitialVoters / 2) + 1;
-        if (keepsData)
+        if (kind == RunKind.Shares)
         {
             Array.Clear(MemoryGroups);
             Faults =
             [
-                .. Faults.Where(static kind =>
-                    kind is FaultKind.FailedSync or FaultKind.FullDisk || !DiskFaults.Contains(kind)
+                .. Faults.Where(static fault =>
+                    fault is FaultKind.FailedSync or FaultKind.FullDisk || !DiskFaults.Contains(fault)
                 ),
                 FaultKind.Transfer,
             ];
@@ -121,6 +127,16 @@ internal sealed class Swarm
                 FaultKind.Membership,
                 FaultKind.Transfer,
             ];
+        }
+
+        if (kind == RunKind.FullDisks)
+        {
+            (Groups, MemoryGroups, InitialVoters, Forms, FirstStartsMs) = (2, [false, false], Nodes, false, 0);
+            (HasWitness, MinInSync) = (Nodes == 2 && random.Chance(0.7), 1 + random.Next(Math.Min(Nodes, 2)));
+            (Trims, SegmentBytes, TailBytes) = (false, DiskSwarm.SegmentBytes, 1 << 20);
+            (FaultIntervalMs, OperationIntervalMs) = (2000 + random.Next(8000), 50);
+            Faults = [.. Faults.Where(static fault => fault is FaultKind.Kill or FaultKind.Stop or FaultKind.Transfer)];
+            Disks = new DiskSwarm(random, Machines);
         }
 
         if (seed >= FirstTieredSeed)
@@ -174,6 +190,15 @@ internal sealed class Swarm
 
     /// <summary>Null unless the groups are uploaded to an object store.</summary>
     internal TieringSwarm? Tiering { get; }
+
+    /// <summary>Null unless the disks have a capacity.</summary>
+    internal DiskSwarm? Disks { get; }
+
+    /// <summary>
+    /// True if each link delivers Raft messages in order, as the broker's connections do with appends. Bulk writes need
+    /// that, because every reordered append makes the leader resend its window.
+    /// </summary>
+    internal bool KeepsMessageOrder => Disks is not null;
 
     /// <summary>The number of nodes that start as voters. The other nodes may be added later.</summary>
     internal int InitialVoters { get; }
@@ -237,7 +262,7 @@ internal sealed class Swarm
 
     public override string ToString() =>
         $"{(IsOutage ? "outage, " : "")}{Nodes} nodes, {InitialVoters} voters, {Groups} groups ({MemoryGroups.Count(memory => memory)} in memory){(Forms ? ", forming" : "")}{(HasWitness ? ", a witness" : "")}, segments {SegmentBytes}, WAL {WalBytes}, "
-        + $"{(HasTransactions ? "transactions, " : "")}{(Compaction is null ? "" : "compaction, ")}min.insync {MinInSync}, faults every {FaultIntervalMs} ms: {string.Join(", ", Faults.Distinct())}";
+        + $"{(HasTransactions ? "transactions, " : "")}{(Compaction is null ? "" : "compaction, ")}{(Disks is null ? "" : $"{Disks}, ")}min.insync {MinInSync}, faults every {FaultIntervalMs} ms: {string.Join(", ", Faults.Distinct())}";
 
     /// <summary>
     /// Gives more weight to faults that seldom apply, and would otherwise be too rare. When a fault does not apply,

@@ -129,7 +129,17 @@ internal sealed class FrameDecoder(NodeId from, NodeId to, PayloadPool pool)
         var disk = default(DiskReport);
         if (reader.Remaining >= 1 + sizeof(int) && reader.TryByte(out var state) && reader.TryInt32(out var latencyMs))
             disk = new DiskReport((DiskState)state, TimeSpan.FromMilliseconds(latencyMs));
-        sink.OnNodeHeartbeat(new NodeHeartbeat(new QuiesceDigest(count, sum), disk));
+
+        // Release 0.3.0 sends no space report.
+        SpaceReport? space = null;
+        if (
+            reader.Remaining >= 1 + (2 * sizeof(long))
+            && reader.TryByte(out var level)
+            && reader.TryUInt64(out var room)
+            && reader.TryUInt64(out var inFlight)
+        )
+            space = new SpaceReport((SpaceLevel)level, long.CreateSaturating(room), long.CreateSaturating(inFlight));
+        sink.OnNodeHeartbeat(new NodeHeartbeat(new QuiesceDigest(count, sum), disk, space));
         return true;
     }
 

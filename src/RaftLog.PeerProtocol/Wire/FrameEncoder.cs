@@ -13,6 +13,13 @@ internal static class FrameEncoder
         buffer.WriteUInt64(heartbeat.Digest.Sum);
         buffer.WriteByte((byte)heartbeat.Disk.State);
         buffer.WriteInt32(int.CreateSaturating(heartbeat.Disk.Latency.TotalMilliseconds));
+        if (heartbeat.Space is { } space)
+        {
+            buffer.WriteByte((byte)space.Level);
+            buffer.WriteUInt64((ulong)space.RoomBytes);
+            buffer.WriteUInt64((ulong)space.InFlightBytesMax);
+        }
+
         buffer.Close(FrameFlags.Trailing);
     }
 

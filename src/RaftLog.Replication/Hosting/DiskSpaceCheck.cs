@@ -1,31 +1,33 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
 using RaftLog.Replication.Replicas.Disks;
 using RaftLog.Replication.Replicas.Recovery;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Hosting;
 
-/// <summary>Polls the free disk space, and stops and resumes writes accordingly.</summary>
+/// <summary>Measures this broker's free disk space, reports it to the cluster, and retries stalled writes.</summary>
 internal sealed class DiskSpaceCheck(
     ReplicaRegistry registry,
     ReplicaStorage storage,
     DiskAdmission admission,
-    long freeBytesMin,
+    ClusterSpace cluster,
+    ReplicationOptions options,
     ILogger logger
 )
 {
-    private const int LowPercent = 10;
+    private const int EvictionPercent = 10;
 
-    private readonly DiskSpaceMonitor _monitor = new(freeBytesMin);
     private volatile StrongBox<DiskSpace>? _space;
+    private int _wasFull;
 
-    /// <summary>The result of the last check; null before the first. Thread-safe.</summary>
+    /// <summary>The result of the last check; null if it has never succeeded. Thread-safe.</summary>
     internal DiskSpace? Space => _space?.Value;
 
     /// <summary>True if tiered partitions should evict every uploaded segment.</summary>
-    internal bool IsLow => Space is { } space && space.Free < space.Total / 100 * LowPercent;
+    internal bool WantsEviction => Space is { } space && space.Free < space.Total / 100 * EvictionPercent;
 
     /// <summary>Blocks.</summary>
     internal void Run(bool retriesWrites)
@@ -42,28 +44,33 @@ internal sealed class DiskSpaceCheck(
         }
 
         // Refill the disk reserve before produces resume, but leave some free space for consumer offset commits.
-        var freeMin = _monitor.RejectBelow(space.Total);
-        space = space with { Free = space.Free - storage.Directory.Reserve.Refill(space.Free - (freeMin / 2)) };
-        admission.SetHeadroom(space.IsKnown ? space.Free - freeMin : long.MaxValue, freeMin);
+        var rule = FreeSpaceRule.For(options.FreeDiskBytesMin, space.Total);
+        space = space with { Free = space.Free - storage.Directory.Reserve.Refill(space.Free - rule.CriticalBytes) };
+        admission.Measured(space, rule);
         _space = new(space);
-        if (_monitor.Observe(space))
+        Report();
+
+        // Retry even while the disk is full: a trim commits only after the records before it are written.
+        if (retriesWrites && space.Free >= rule.CriticalBytes / 2)
+            RetryWrites();
+    }
+
+    /// <summary>Updates this broker's entry in the cluster's view, and returns it. Thread-safe.</summary>
+    internal SpaceReport Report()
+    {
+        var report = new SpaceReport(admission.Level, admission.RoomForReplicas, options.InFlightBytesMax);
+        var isFull = report.Level == SpaceLevel.Full ? 1 : 0;
+        if (Interlocked.Exchange(ref _wasFull, isFull) != isFull)
         {
-            admission.RejectsWrites = !_monitor.AcceptsProduces;
-            if (_monitor.AcceptsProduces)
-            {
-                Log.DiskReserveRestored(logger, space.Free);
-            }
+            var free = Math.Clamp(admission.FreeBytes, 0, Space?.Free ?? 0);
+            if (report.Level == SpaceLevel.Full)
+                Log.DiskReserveReached(logger, free, admission.MinimumBytes);
             else
-            {
-                registry.ReconsiderLeading();
-                Log.DiskReserveReached(logger, space.Free, freeMin);
-            }
+                Log.DiskReserveRestored(logger, free);
         }
 
-        // Retry even while produces are rejected: a stalled follower must catch up before it can apply the trim that
-        // frees more space.
-        if (retriesWrites && space.Free >= freeMin / 4)
-            RetryWrites();
+        cluster.Record(storage.Directory.NodeId, report);
+        return report;
     }
 
     internal void RetryWrites()

@@ -14,16 +14,19 @@ public sealed class PeerEvents : IPeerReceiver
     private readonly AwakeReplicas _awake;
     private readonly PeerLivenessMonitor _liveness;
     private readonly DiskMonitor _disk;
+    private readonly ClusterSpace _space;
 
     internal PeerEvents(
         NodeId self,
         ReplicaRegistry registry,
         AwakeReplicas awake,
         PeerLivenessMonitor liveness,
-        DiskMonitor disk
+        DiskMonitor disk,
+        ClusterSpace space
     )
     {
-        (_self, _registry, _awake, _liveness, _disk) = (self, registry, awake, liveness, disk);
+        (_self, _registry, _awake, _liveness, _disk, _space) = (self, registry, awake, liveness, disk, space);
+        space.FullChanged += registry.ReconsiderLeading;
         liveness.LivenessChanged += OnLivenessChanged;
         liveness.BrokerLost += OnBrokerLost;
     }
@@ -38,6 +41,7 @@ public sealed class PeerEvents : IPeerReceiver
     public void HeartbeatReceived(NodeId from, Guid incarnation, NodeHeartbeat heartbeat)
     {
         _liveness.OnHeartbeat(from, incarnation, heartbeat.Digest);
+        _space.Record(from, heartbeat.Space);
         if (!_disk.RecordPeer(from, heartbeat.Disk))
             return;
         _liveness.RestartStabilityDelay(from);
@@ -88,6 +92,7 @@ public sealed class PeerEvents : IPeerReceiver
     /// </summary>
     private void OnBrokerLost(NodeId broker)
     {
+        _space.Record(broker, null);
         foreach (var replica in _registry.All.Where(static replica => replica.IsLeaderWithPeers))
             replica.FollowerLost(broker);
         foreach (var replica in _awake.ToArray())

@@ -46,6 +46,7 @@ public sealed class Partition : IReplicaListener
     private bool _hasChanged;
     private Partition? _successor;
     private volatile bool _isRefilling;
+    private volatile bool _hasQuorumSpace = true;
     private volatile int _producerCount;
 
     internal Partition(
@@ -96,7 +97,7 @@ public sealed class Partition : IReplicaListener
 
         Compaction = CreateCompaction(aborted);
 
-        _trims = new(published, log, pump, commands, state);
+        _trims = new(published, log, pump, commands, replica.TrimNotices, state);
         var tiered = new TieredLog(
             log,
             commands,
@@ -113,7 +114,7 @@ public sealed class Partition : IReplicaListener
 
         var shareReader = new ShareLogReader(published, _reader, Tiering, services.Shares);
         Shares = new(published, log, pump, commands, replica.Reads, state.Shares.Table, shareReader, services.Shares);
-        _retention = new(published, log, state, Shares, services.Clock, shared.Logger);
+        _retention = new(published, node, log, state, Shares, services.Clock, shared.Logger);
         Publish();
     }
 
@@ -181,7 +182,14 @@ public sealed class Partition : IReplicaListener
     /// accepts writes.
     /// </summary>
     public DiskFailure? StorageShortage =>
-        Replica.Backlog.StallCause?.Failure ?? (_services.Replicas.Admission.IsOutOfSpace ? DiskFailure.Full : null);
+        Replica.Backlog.StallCause?.Failure
+        ?? (_services.Replicas.Admission.IsFull || !_hasQuorumSpace ? DiskFailure.Full : null);
+
+    /// <summary>The voters whose disks are full. Includes other brokers only while there is a <see cref="Report"/>.</summary>
+    public IEnumerable<NodeId> FullReplicas =>
+        _services.Replicas.Space.FullBrokers.Where(broker =>
+            Report?.Voters.Any(voter => voter.Node == broker && !voter.IsWitness) ?? broker == Replica.Node.SelfId
+        );
 
     /// <summary>This replica's compaction progress.</summary>
     public CompactionProgress CompactionProgress => Compaction.Compactor.Progress;
@@ -417,7 +425,7 @@ public sealed class Partition : IReplicaListener
         // Appends remove expired producers, but an idle partition has none.
         if (ProducerCount > 0 && _services.Clock.IsTrusted)
             _pump.Post(() => _state.Producers.RemoveExpired(_log.NowMs));
-        return Replica.Commands.SubmitAsync(_retention.Decide);
+        return Replica.Commands.SubmitAsync(_retention.Decide, static outcome => outcome, freesSpace: true);
     }
 
     /// <summary>Queues the partition's report again, even if it is unchanged.</summary>
@@ -428,14 +436,15 @@ public sealed class Partition : IReplicaListener
 
     bool IReplicaListener.MayQuiesce => _produces.IsEmpty && !_reassignment.IsInProgress && !Mirror.IsPromotionDue;
 
-    bool IReplicaListener.NeedsTicks => _reassignment.NeedsTicks || _produces.NeedsTicks || Mirror.IsPromotionDue;
+    bool IReplicaListener.NeedsTicks =>
+        _reassignment.NeedsTicks || _produces.NeedsTicks || _trims.IsInProgress || Mirror.IsPromotionDue;
 
     void IReplicaListener.Committed(LogIndex index)
     {
         _hasChanged = true;
         _produces.Committed(index);
         _trims.DropSegments();
-        Replica.MissingSegments.Check(Offset.Max(_state.PendingLogStartOffset, _state.LocalStart));
+        CheckForMissingSegments();
         Compaction.Compactor.Committed(_state.Compaction.LastCommitted);
     }
 
@@ -446,6 +455,8 @@ public sealed class Partition : IReplicaListener
         _lags.Ticked(Replica.Node.SelfId, Replica.Node.LastIndex, Replica.Members.CopyProgress());
         _reassignment.TakeStep();
         _produces.Ticked();
+        CheckForMissingSegments();
+        _trims.Ticked();
         Mirror.Promote();
     }
 
@@ -496,6 +507,9 @@ public sealed class Partition : IReplicaListener
         if (_watchers.NotificationOf(this) is { } notification)
             _pump.DeferFirst(notification);
     }
+
+    private void CheckForMissingSegments() =>
+        Replica.MissingSegments.Check(Offset.Max(_state.PendingLogStartOffset, _state.LocalStart));
 
     private ProduceQueue CreateProduceQueue(ProduceAdmission admission, RaftOptions raft)
     {
@@ -571,6 +585,7 @@ public sealed class Partition : IReplicaListener
                 Offset.Max(_state.LogStartOffset, _log.Store.FirstOffset)
             );
         (_isRefilling, _producerCount) = (Replica.Node.IsSuspect && !_log.IsStopped, _state.Producers.Count);
+        _hasQuorumSpace = Replica.Node.HasSpaceForRecords(replicasMin: 1);
         var current = CurrentStatus();
         Published.Publish(current);
         return current;

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
+using RaftLog.Raft;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Settings;
@@ -18,6 +19,7 @@ namespace RaftLog.Replication.Partitions;
 /// </summary>
 internal sealed class PartitionRetention(
     PublishedPartition partition,
+    RaftNode node,
     ReplicatedLog log,
     PartitionState state,
     PartitionShares shares,
@@ -57,7 +59,9 @@ internal sealed class PartitionRetention(
         if (newStart >= _log.FirstOffset)
             newStart = Offset.Max(newStart, RetentionStart(settings, nowMs));
         newStart = shares.LimitRetention(newStart, settings);
-        return newStart > partition.Status.LogStartOffset ? TrimCommand.ToBytes(newStart) : null;
+        return newStart > Offset.Max(partition.Status.LogStartOffset, state.PendingLogStartOffset)
+            ? TrimCommand.ToBytes(newStart)
+            : null;
     }
 
     private Offset RetentionStart(PartitionSettings settings, long nowMs)
@@ -75,7 +79,7 @@ internal sealed class PartitionRetention(
 
             // On a full disk, the last records may be unable to commit until a trim is proposed. Trim up to the
             // high watermark instead of waiting for those records.
-            if (log.Health == ReplicaHealth.DiskFull)
+            if (log.Health == ReplicaHealth.DiskFull || !node.HasSpaceForRecords(replicasMin: 1))
                 end = Offset.Min(end, highWatermark);
             if (end > highWatermark)
                 break;

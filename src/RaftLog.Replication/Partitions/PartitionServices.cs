@@ -33,7 +33,8 @@ internal sealed class PartitionServices(ReplicationServices replicas)
     /// <summary>
     /// The bytes that this broker's leaders have appended and that are still uncommitted or not yet written to disk.
     /// </summary>
-    internal SharedBacklog Uncommitted { get; } = new(replicas.Options.UncommittedBytesTotalMax);
+    internal SharedBacklog Uncommitted { get; } =
+        new(() => Math.Min(replicas.Options.UncommittedBytesTotalMax, replicas.Space.InFlightBytesMax));
 
     internal CatchUpThrottle CatchUp { get; } = new(replicas.Options, replicas.Awake);
 

@@ -16,6 +16,7 @@ internal sealed class PartitionTrims(
     ReplicatedLog log,
     ReplicaPump pump,
     ReplicatedCommands commands,
+    TrimNotices notices,
     PartitionState state
 ) : ILogTrimmer
 {
@@ -32,13 +33,17 @@ internal sealed class PartitionTrims(
         set => Volatile.Write(ref _verifiedEnd, value.Value);
     }
 
+    /// <summary>True while a trim is appended but not committed.</summary>
+    internal bool IsInProgress => state.PendingLogStartOffset > state.LogStartOffset;
+
     public Task<TrimOutcome> TrimAsync(Offset before)
     {
         var isOutOfRange = false;
-        return commands.SubmitAsync(Decide, outcome => new TrimOutcome(
-            StatusOf(outcome),
-            partition.Status.LogStartOffset
-        ));
+        return commands.SubmitAsync(
+            Decide,
+            outcome => new TrimOutcome(StatusOf(outcome), partition.Status.LogStartOffset),
+            freesSpace: true
+        );
 
         byte[]? Decide(long nowMs)
         {
@@ -58,6 +63,8 @@ internal sealed class PartitionTrims(
             };
     }
 
+    internal void Ticked() => notices.Ticked(state.LogStartOffset, state.PendingLogStartOffset);
+
     public void PostDropSegments() => pump.Post(DropSegments);
 
     /// <summary>
@@ -73,7 +80,7 @@ internal sealed class PartitionTrims(
             state.Remote.Durable(LogIndex.Min(log.CommitIndex, synced ?? LogIndex.Zero));
         }
 
-        var localStart = Offset.Max(state.LogStartOffset, VerifiedEnd);
+        var localStart = Offset.Max(Offset.Max(state.LogStartOffset, notices.LogStartOffset), VerifiedEnd);
         if (localStart <= _log.FirstOffset)
             return;
         var current = (localStart, _log.LastSegmentIndex);
@@ -104,10 +111,10 @@ internal sealed class PartitionTrims(
             _settled = current;
     }
 
-    /// <summary>Retries a deletion that was waiting for a flush. Called at the end of each pump round.</summary>
+    /// <summary>Deletes the segments that waited for a flush or a notice. Called at the end of each pump round.</summary>
     internal void RoundEnded()
     {
-        if (_isDeletionPending && !log.IsStopped)
+        if ((_isDeletionPending || notices.LogStartOffset > _log.FirstOffset) && !log.IsStopped)
             DropSegments();
     }
 }

@@ -110,7 +110,7 @@ internal sealed class PeerLivenessMonitor
     }
 
     /// <summary>Sends due heartbeats and detects timeouts. Called on each broker tick.</summary>
-    internal void Tick(int unquiescedReplicas, DiskReport disk)
+    internal void Tick(int unquiescedReplicas, DiskReport disk, SpaceReport space)
     {
         if (!IsWatching)
             return;
@@ -131,7 +131,7 @@ internal sealed class PeerLivenessMonitor
         var factor = _groups.TimeoutFactor;
         _transport.ExtendReadTimeout(factor > 1 ? factor * _options.ElectionTimeout : TimeSpan.Zero);
         foreach (var (to, digest) in _heartbeats)
-            _transport.SendHeartbeat(to, new NodeHeartbeat(digest, disk));
+            _transport.SendHeartbeat(to, new NodeHeartbeat(digest, disk, space));
         Notify(wakes, lost, changed);
     }
 

@@ -184,9 +184,9 @@ internal sealed partial class RaftReplica
 
         if (message.Chunk is { } chunk)
             _borrowed.Add(chunk);
-        if (TryHandleRepair(message) || Compaction.TryHandle(message) || !Backlog.TryAccept(entries))
+        if (TryHandleRepair(message) || Compaction.TryHandle(message) || TrimNotices.TryHandle(message))
             return;
-        if (_missedCompaction.Admits(Node, message, entries))
+        if (Backlog.TryAccept(entries, message.CommitIndex) && _missedCompaction.Admits(Node, message, entries))
             Node.Step(message, entries);
     }
 
@@ -202,7 +202,10 @@ internal sealed partial class RaftReplica
     private bool TryHandleRepair(in RaftMessage message)
     {
         // If the I/O queue is full, the requester times out and tries again.
-        if (message.Kind == RaftMessageKind.RepairRequest && _repairSource.Prepare(message) is { } respond)
+        if (
+            message.Kind == RaftMessageKind.RepairRequest
+            && _repairSource.Prepare(message, MissingSegments.LogStartOffset) is { } respond
+        )
             _services.Io.TryRun(new DelegateIoJob(respond));
         else if (message is { Kind: RaftMessageKind.RepairResponse, Sequence: MissingSegments.Sequence })
             MissingSegments.OnResponse(message);

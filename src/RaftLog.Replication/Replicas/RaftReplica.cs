@@ -72,16 +72,17 @@ internal sealed partial class RaftReplica : ILogAppender, IRepairActions, ILogOb
         _sender = new(id, Log, _entries, services.Transport);
         _hardState = new(Node, recovered, settings.AcksFromMemory, services.Journal, Pump, Send, StorageFailed);
         _durability = new(Store, _hardState, services.MemoryModeLogs);
-        Backlog = new(Log, services.Admission, services.Disk, logger);
+        Backlog = new(Node, Log, services.Admission, services.Disk, logger);
         Commands = new(Log, Pump, this, Backlog, services.Admission, services.Payloads);
         Reads = new(Node, Log, Pump);
         Members = new(Node, liveness);
         Consumers = new(Node, Store);
+        TrimNotices = new(Node, Members, _sender, settings.Raft.ElectionTimeoutTicks);
         Divergence = new(Log, logger);
         Compaction = new(Node, Log, _hardState, _missedCompaction);
 
         _shipping = new(Node, Log, Pump, services.OutgoingSnapshots, io, recovered.Initial);
-        _installation = new(Node, Log, Pump, new(services.Directory.Disk, Store.Directory, id), Compaction, io);
+        _installation = new(Node, Log, Pump, new(services.Directory, Store.Directory, id), Compaction, io);
 
         _elections = new(id, settings.AcksFromMemory, services.Observer, logger);
         _campaigns = new(id, Node, Pump, settings, services.FirstElections);
@@ -124,6 +125,8 @@ internal sealed partial class RaftReplica : ILogAppender, IRepairActions, ILogOb
 
     internal FollowerConsumers Consumers { get; }
 
+    internal TrimNotices TrimNotices { get; }
+
     internal DivergedLogGuard Divergence { get; }
 
     internal ReplicaCompactionTracker Compaction { get; }
@@ -158,6 +161,7 @@ internal sealed partial class RaftReplica : ILogAppender, IRepairActions, ILogOb
         !Node.IsLeader
         && !Log.LeaderId.IsNone
         && !Node.IsSuspect
+        && !_services.Space.IsFull(Node.SelfId)
         && Log is { KnowsHighWatermark: true, IsBeingReplaced: false }
         && !Compaction.HasMissedCompaction;
 
@@ -338,6 +342,7 @@ internal sealed partial class RaftReplica : ILogAppender, IRepairActions, ILogOb
         ReplicaOperation? running = null;
         try
         {
+            Node.SpaceLevels = _services.Space.Levels;
             if (!Log.IsStopped)
                 Node.Willingness = Handover.WillingnessToLead(IsCorrupt);
 

@@ -9,6 +9,9 @@ namespace RaftLog.Replication.Replicas;
 /// </summary>
 public abstract class ReplicatedCommand
 {
+    /// <summary>True if the command is appended even to a stalled log, because that alone frees disk space.</summary>
+    internal bool FreesSpace { get; init; }
+
     /// <summary>
     /// Reads the state and returns the command to append, or null for none. The replica takes ownership of one payload
     /// reference. Runs on the pump of a leader that has committed in its term; must not block.

@@ -39,10 +39,20 @@ internal sealed class ReplicatedCommands(
     /// <summary>Submits a command that is given as functions. Thread-safe.</summary>
     /// <param name="decide">See <see cref="ReplicatedCommand.Decide"/>.</param>
     /// <param name="describe">Converts the outcome, outside the pump.</param>
-    internal Task<T> SubmitAsync<T>(Func<long, byte[]?> decide, Func<CommandOutcome, T> describe)
+    /// <param name="freesSpace">See <see cref="ReplicatedCommand.FreesSpace"/>.</param>
+    internal Task<T> SubmitAsync<T>(
+        Func<long, byte[]?> decide,
+        Func<CommandOutcome, T> describe,
+        bool freesSpace = false
+    )
     {
         var completion = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Submit(new DelegateCommand(payloads, decide, outcome => completion.TrySetResult(describe(outcome))));
+        Submit(
+            new DelegateCommand(payloads, decide, outcome => completion.TrySetResult(describe(outcome)))
+            {
+                FreesSpace = freesSpace,
+            }
+        );
         return completion.Task;
     }
 
@@ -89,7 +99,7 @@ internal sealed class ReplicatedCommands(
             return;
         }
 
-        if (!AcceptsCommands)
+        if (!AcceptsCommands && !decision.FreesSpace)
         {
             Respond(decision, CommandOutcome.StorageError);
             return;

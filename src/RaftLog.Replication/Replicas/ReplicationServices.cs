@@ -49,6 +49,8 @@ internal sealed class ReplicationServices(ReplicationOptions options)
 
     internal required DiskAdmission Admission { get; init; }
 
+    internal required ClusterSpace Space { get; init; }
+
     internal required BrokerLeadership Leadership { get; init; }
 
     internal MemoryModeLogs MemoryModeLogs { get; } = new();

@@ -4,6 +4,7 @@ using RaftLog.Replication.Mirroring;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Replicas.Disks;
+using RaftLog.Replication.State;
 
 namespace RaftLog.Replication.Writing;
 
@@ -30,6 +31,9 @@ internal sealed class ProduceAdmission(
     long uncommittedBytesMax
 )
 {
+    /// <summary>The part of the partition's limit that records leave free, so that a trim is always accepted.</summary>
+    private const int CommandBytes = 16 * TrimCommand.Length;
+
     private long _countedBytes;
 
     /// <summary>
@@ -37,8 +41,8 @@ internal sealed class ProduceAdmission(
     /// </summary>
     internal bool MayNeedMoreThanMajority => partition.Settings.MinInSyncReplicas > 1;
 
-    /// <summary>True if the disk accepts records that may not use its reserve.</summary>
-    internal bool HasSpace => log.Health == ReplicaHealth.Healthy && !disk.IsOutOfSpace;
+    /// <summary>True if this broker and a majority of the voters have disk space for records.</summary>
+    internal bool HasSpace => log.Health == ReplicaHealth.Healthy && HasSpaceOn(replicasMin: 1);
 
     /// <summary>The effective <c>min.insync.replicas</c> in the committed configuration.</summary>
     private int RequiredReplicas => partition.InSyncReplicasMin(node.CommittedConfiguration.SmallestVoterSet);
@@ -56,11 +60,10 @@ internal sealed class ProduceAdmission(
                 ? ProduceStatus.ReadOnly
                 : ProduceStatus.Overloaded;
 
-        if (disk.IsOutOfSpace && !IsAcceptedOnFullDisk(produce.Batch))
+        var required = produce.Acks == AckLevel.Quorum ? RequiredReplicas : 1;
+        if (!HasSpaceOn(required) && !IsAcceptedOnFullDisk(produce.Batch))
             return ProduceStatus.StorageError;
-        return produce.Acks == AckLevel.Quorum && RequiredReplicas is > 1 and var required && inSyncCount() < required
-            ? ProduceStatus.NotEnoughReplicas
-            : ProduceStatus.Ok;
+        return required > 1 && inSyncCount() < required ? ProduceStatus.NotEnoughReplicas : ProduceStatus.Ok;
     }
 
     /// <summary>
@@ -79,7 +82,7 @@ internal sealed class ProduceAdmission(
     internal bool IsBacklogged(int length)
     {
         var inFlightBytes = node.UncommittedBytes;
-        return (inFlightBytes > 0 && inFlightBytes + length > uncommittedBytesMax)
+        return (inFlightBytes > 0 && inFlightBytes + length + CommandBytes > uncommittedBytesMax)
             || !uncommitted.Admits(inFlightBytes - _countedBytes + length, isGroupIdle: inFlightBytes == 0);
     }
 
@@ -101,11 +104,12 @@ internal sealed class ProduceAdmission(
         _countedBytes = bytes;
     }
 
+    private bool HasSpaceOn(int replicasMin) => !disk.IsFull && node.HasSpaceForRecords(replicasMin);
+
     /// <summary>
     /// Coordinator records and markers may use the disk reserve. Consumers need offset commits and markers to keep
     /// reading, and reads must keep working on a full disk. Retention may wait for dead letters before it frees space.
     /// </summary>
     private bool IsAcceptedOnFullDisk(in ProducedBatch batch) =>
-        batch is not { OnlyInTerm: null, Marker: null }
-        || (batch.HasDeadLetters && disk.HasSpaceForDeadLetters(batch.Payload.Length));
+        batch is not { OnlyInTerm: null, Marker: null } || (batch.HasDeadLetters && disk.IsAboveCritical);
 }

@@ -110,6 +110,11 @@ internal static class PartitionCauses
                 var leads = broker == partition.Leader;
                 var blocks =
                     leads
+                    || 2
+                        * partition.Members.Count(id =>
+                            partition.Snapshot.Observations.GetValueOrDefault(id)?.Disk.IsFull == true
+                        )
+                        >= partition.Members.Count
                     || (partition.Leader is null && partition.Members.TrueForAll(partition.Snapshot.IsReachable))
                     || (
                         partition.LeaderState is { } led

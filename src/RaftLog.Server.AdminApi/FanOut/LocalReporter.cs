@@ -118,7 +118,7 @@ internal sealed class LocalReporter(
             )),
         ];
         var space = node.Options.Node.IsInMemory ? null : node.Host.Space;
-        var reserve = new DiskSpaceMonitor(node.Options.Storage.MinFreeDisk).RejectBelow(space?.Total ?? long.MaxValue);
+        var reserve = FreeSpaceRule.For(node.Options.Storage.MinFreeDisk, space?.Total ?? long.MaxValue).MinimumBytes;
         return new DiskUse(
             Self,
             node.Partitions.Path,

@@ -1,3 +1,4 @@
+using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
@@ -26,7 +27,7 @@ internal readonly record struct DiskBudget(long ReserveBytes, long UncommittedBy
             // has room for the in-flight records of three leaders, at 1/64 of the volume each.
             if (disk.GetSpace() is not { IsKnown: true, Total: var total })
                 return None;
-            return new(Math.Min(ReserveBytesMax, new DiskSpaceMonitor(minFreeDisk).RejectBelow(total)), total / 64)
+            return new(Math.Min(ReserveBytesMax, FreeSpaceRule.For(minFreeDisk, total).MinimumBytes), total / 64)
             {
                 WalBytes = Math.Min(WalBytesMax, total / 64),
             };

@@ -390,10 +390,7 @@ internal sealed class BrokerNode
                     FreeDiskBytesMin = Options.Storage.MinFreeDisk,
                     ScrubBytesPerSecond = Options.Node.IsInMemory ? 0 : Options.Storage.ScrubRate,
                     ScrubInterval = Options.Storage.ScrubInterval,
-                    UncommittedBytesTotalMax = Math.Min(
-                        new ReplicationOptions().UncommittedBytesTotalMax,
-                        _storage.Budget.UncommittedBytes
-                    ),
+                    InFlightBytesMax = _storage.Budget.UncommittedBytes,
                 }
             ),
         };

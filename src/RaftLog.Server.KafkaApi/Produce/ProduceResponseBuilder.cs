@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Writing;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.KafkaApi.Requests;
@@ -185,19 +186,27 @@ internal sealed class ProduceResponseBuilder
                 when _groups[slot] is { } group && _partitions.TryGet(group, out var partition) =>
                 $"{partition.InSyncCount} replicas are in sync, and acks=all needs {partition.InSyncReplicasMin} (min.insync.replicas).",
             ProduceStatus.StorageError
-                when _groups[slot] is { } group && _partitions.TryGet(group, out var partition) =>
-                partition.StorageShortage switch
-                {
-                    DiskFailure.Full =>
-                        $"The disk of broker {_self} is full. Trim or delete a topic, or enlarge the volume.",
-                    DiskFailure.Resources =>
-                        $"Broker {_self} has too many open files, or no kernel memory. Its log has the details.",
-                    _ => null,
-                },
+                when _groups[slot] is { } group && _partitions.TryGet(group, out var partition) => DescribeShortage(
+                partition
+            ),
             ProduceStatus.Overloaded =>
                 "The partition leader has too much uncommitted data, or is promoting a mirror. Retry the request.",
             ProduceStatus.ReadOnly =>
                 "The topic is a read-only mirror. Produce to its source, or run 'raftlog mirror promote' first.",
             _ => null,
         };
+
+    private string? DescribeShortage(Partition partition)
+    {
+        const string Remedy = "Trim or delete a topic, or enlarge the volume.";
+        return (partition.StorageShortage, partition.FullReplicas.ToList()) switch
+        {
+            (DiskFailure.Resources, _) =>
+                $"Broker {_self} has too many open files, or no kernel memory. Its log has the details.",
+            (_, [var only]) => $"The disk of broker {only} is full. {Remedy}",
+            (_, [_, ..] several) => $"The disks of brokers {string.Join(", ", several)} are full. {Remedy}",
+            (DiskFailure.Full, _) => $"The disk of broker {_self} is full. {Remedy}",
+            _ => null,
+        };
+    }
 }

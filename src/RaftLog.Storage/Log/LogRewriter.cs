@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
@@ -189,7 +188,7 @@ public sealed class LogRewriter
     {
         var space = _files.Disk.GetSpace();
         return !space.IsKnown
-            || space.Free - bytes >= new DiskSpaceMonitor(_services.FreeDiskBytesMin).ResumeFrom(space.Total);
+            || space.Free - bytes >= FreeSpaceRule.For(_services.FreeDiskBytesMin, space.Total).ResumeBytes;
     }
 
     /// <summary>

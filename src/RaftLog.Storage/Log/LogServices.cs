@@ -21,7 +21,7 @@ public sealed record LogServices(
 )
 {
     /// <summary>
-    /// The minimum free disk space for produce requests, as passed to <see cref="DiskSpaceMonitor"/>. A rewrite stops
+    /// The minimum free disk space for produce requests, as passed to <see cref="FreeSpaceRule.For"/>. A rewrite stops
     /// before the free space falls to this value.
     /// </summary>
     public long FreeDiskBytesMin { get; init; }

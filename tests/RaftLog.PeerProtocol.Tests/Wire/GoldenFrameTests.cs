@@ -192,6 +192,15 @@ public class GoldenFrameTests
             "heartbeat 3 fedcba9876543210 Failed 00:00:05.2500000"
         );
         Check(
+            Golden.NodeHeartbeatWithSpace,
+            buffer =>
+                FrameEncoder.WriteNodeHeartbeat(
+                    buffer,
+                    new NodeHeartbeat(new QuiesceDigest(3, 4), Space: new(SpaceLevel.Full, 258))
+                ),
+            "heartbeat 3 4 Healthy 00:00:00 Full 258"
+        );
+        Check(
             Golden.Quiesce,
             buffer => FrameEncoder.WriteQuiesce(buffer, QuiesceStep.Offer, point),
             "sleep Offer 11111111-2222-3333-4444-555555555555 7 4 99"

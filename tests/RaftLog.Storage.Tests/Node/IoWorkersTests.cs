@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Tests.Node;
@@ -57,47 +56,5 @@ public sealed class IoWorkersTests
         var ran = false;
         Assert.True(new InlineIoScheduler().TryRun(new DelegateIoJob(() => ran = true)));
         Assert.True(ran);
-    }
-}
-
-public sealed class DiskSpaceMonitorTests
-{
-    private const long MiB = 1 << 20;
-
-    [Fact]
-    public void Produces_stop_below_the_reserve_and_resume_a_quarter_above_it()
-    {
-        var monitor = new DiskSpaceMonitor(minFreeBytes: 100 * MiB);
-        var total = 100_000 * MiB;
-
-        Assert.False(monitor.Observe(new DiskSpace(100 * MiB, total)));
-        Assert.True(monitor.AcceptsProduces);
-        Assert.True(monitor.Observe(new DiskSpace((100 * MiB) - 1, total)));
-        Assert.False(monitor.AcceptsProduces);
-        Assert.False(monitor.Observe(new DiskSpace((125 * MiB) - 1, total)));
-        Assert.False(monitor.AcceptsProduces);
-        Assert.True(monitor.Observe(new DiskSpace(125 * MiB, total)));
-        Assert.True(monitor.AcceptsProduces);
-        Assert.False(monitor.Observe(new DiskSpace(100 * MiB, total)));
-    }
-
-    [Fact]
-    public void On_a_small_file_system_the_reserve_is_a_twentieth()
-    {
-        var monitor = new DiskSpaceMonitor(minFreeBytes: 1024 * MiB);
-        Assert.False(monitor.Observe(new DiskSpace(60 * MiB, 64 * MiB)));
-        Assert.Equal(64 * MiB / 20, monitor.RejectBelow(64 * MiB));
-        Assert.True(monitor.Observe(new DiskSpace(3 * MiB, 64 * MiB)));
-        Assert.True(monitor.Observe(new DiskSpace(5 * MiB, 64 * MiB)));
-    }
-
-    [Fact]
-    public void A_failed_write_stops_produces_regardless_of_reported_free_space()
-    {
-        var monitor = new DiskSpaceMonitor(minFreeBytes: MiB);
-        Assert.True(monitor.ObserveFullWrite());
-        Assert.False(monitor.ObserveFullWrite());
-        Assert.False(monitor.AcceptsProduces);
-        Assert.True(monitor.Observe(new DiskSpace(500 * MiB, 1000 * MiB)));
     }
 }

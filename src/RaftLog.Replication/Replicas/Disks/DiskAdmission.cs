@@ -1,42 +1,59 @@
+using RaftLog.Primitives;
+using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Replicas.Disks;
 
-/// <summary>Decides from free space and unwritten bytes which writes a broker accepts. Thread-safe.</summary>
+/// <summary>
+/// Applies the <see cref="FreeSpaceRule"/> to this broker's disk. Between two measurements it subtracts the bytes that
+/// replicas append, so that a burst cannot pass a threshold unnoticed. Thread-safe.
+/// </summary>
 internal sealed class DiskAdmission(DiskReserve reserve, long unwrittenBytesMax)
 {
-    private volatile bool _rejectsWrites;
-    private long _headroom = long.MaxValue;
-    private long _freeBytesMin;
+    private const long Unknown = long.MaxValue;
+
+    private volatile Measurement _last = new(default, IsFull: false, IsKnown: false);
+    private long _freeBytes = Unknown;
+    private int _stalledLogs;
 
     /// <summary>Bytes that all replicas have appended and not yet written.</summary>
-    internal SharedBacklog Unwritten { get; } = new(unwrittenBytesMax);
+    internal SharedBacklog Unwritten { get; } = new(() => unwrittenBytesMax);
 
-    /// <summary>
-    /// True while free disk space is below the minimum, so that produces are rejected before the disk is full.
-    /// </summary>
-    internal bool RejectsWrites
+    /// <summary>The disk also counts as full after a write has failed despite free space, as with a quota.</summary>
+    internal SpaceLevel Level =>
+        reserve.IsInUse || Volatile.Read(ref _stalledLogs) > 0
+            ? SpaceLevel.Full
+            : _last.Rule.LevelOf(FreeBytes, _last.IsFull);
+
+    internal bool IsFull => Level == SpaceLevel.Full;
+
+    /// <summary>True while dead letters and lagging replicas may still write.</summary>
+    internal bool IsAboveCritical => !reserve.IsInUse && FreeBytes >= _last.Rule.CriticalBytes;
+
+    internal long RoomForReplicas =>
+        IsFull ? 0
+        : _last.IsKnown ? _last.Rule.RoomForReplicas(FreeBytes)
+        : Unknown;
+
+    internal long MinimumBytes => _last.Rule.MinimumBytes;
+
+    /// <summary>The free space once all appended bytes are written.</summary>
+    internal long FreeBytes => Volatile.Read(ref _freeBytes);
+
+    /// <summary>Records a measurement. One thread at a time.</summary>
+    internal void Measured(DiskSpace space, FreeSpaceRule rule)
     {
-        get => _rejectsWrites;
-        set => _rejectsWrites = value;
+        Volatile.Write(ref _freeBytes, space.IsKnown ? space.Free - Unwritten.Bytes : Unknown);
+        _last = new(rule, rule.LevelOf(space.Free, _last.IsFull) == SpaceLevel.Full, space.IsKnown);
     }
 
-    /// <summary>True when the disk was too full for records at the last poll, or has filled up since.</summary>
-    internal bool IsOutOfSpace => RejectsWrites || Volatile.Read(ref _headroom) < 0 || reserve.IsInUse;
+    internal void UseSpace(long bytes) => Interlocked.Add(ref _freeBytes, -bytes);
 
-    /// <summary>Sets the free space that records may use until the next poll, and the minimum beyond it.</summary>
-    internal void SetHeadroom(long bytes, long freeBytesMin)
-    {
-        Volatile.Write(ref _freeBytesMin, freeBytesMin);
-        Volatile.Write(ref _headroom, bytes - Unwritten.Bytes);
-    }
-
-    /// <summary>Dead letters may use half of the minimum free space. The rest is for commits and trims.</summary>
-    internal bool HasSpaceForDeadLetters(long bytes) =>
-        !reserve.IsInUse && Volatile.Read(ref _headroom) >= bytes - (Volatile.Read(ref _freeBytesMin) / 2);
-
-    internal void UseSpace(long bytes) => Interlocked.Add(ref _headroom, -bytes);
+    /// <summary>Counts the logs whose writes have failed with <see cref="DiskFailure.Full"/>.</summary>
+    internal void CountStalledLog(int change) => Interlocked.Add(ref _stalledLogs, change);
 
     /// <summary>True if the disk reserve can cover a command and the unwritten bytes before it.</summary>
     internal bool ReserveCovers(long bytes) => reserve.CanRelease(bytes, ReservePriority.Command);
+
+    private sealed record Measurement(FreeSpaceRule Rule, bool IsFull, bool IsKnown);
 }

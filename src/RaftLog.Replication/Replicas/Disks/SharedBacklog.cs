@@ -3,7 +3,7 @@ namespace RaftLog.Replication.Replicas.Disks;
 /// <summary>
 /// Limits the pending bytes of all groups on a broker, without letting a stalled group block the others. Thread-safe.
 /// </summary>
-internal sealed class SharedBacklog(long bytesMax)
+internal sealed class SharedBacklog(Func<long> bytesMax)
 {
     private const int SmallBytesMax = 16 << 10;
 
@@ -18,5 +18,5 @@ internal sealed class SharedBacklog(long bytesMax)
     /// large batch while the total is below twice the limit.
     /// </summary>
     internal bool Admits(long bytes, bool isGroupIdle) =>
-        isGroupIdle ? bytes <= SmallBytesMax || Bytes / 2 < bytesMax : Bytes + bytes <= bytesMax;
+        isGroupIdle ? bytes <= SmallBytesMax || Bytes / 2 < bytesMax() : Bytes + bytes <= bytesMax();
 }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
+using RaftLog.Raft;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Replication.Replicas.Disks;
@@ -7,10 +8,17 @@ namespace RaftLog.Replication.Replicas.Disks;
 /// <summary>
 /// Tracks a replica's entries that are waiting to be written to disk. Used only on the pump unless noted.
 /// </summary>
-internal sealed class WriteBacklog(ReplicatedLog log, DiskAdmission admission, DiskMonitor disk, ILogger logger)
+internal sealed class WriteBacklog(
+    RaftNode node,
+    ReplicatedLog log,
+    DiskAdmission admission,
+    DiskMonitor disk,
+    ILogger logger
+)
 {
     private volatile DiskException? _stallCause;
     private long _countedBytes;
+    private bool _isCountedAsStalled;
 
     // The log end at an earlier tick of the disk monitor.
     private (LogIndex End, long Generation, long Tick) _sample;
@@ -26,10 +34,10 @@ internal sealed class WriteBacklog(ReplicatedLog log, DiskAdmission admission, D
         || (cause.Failure == DiskFailure.Full && admission.ReserveCovers(log.Store.PendingBytes));
 
     /// <summary>
-    /// Accounts for entries from the leader. Returns false if they exceed the memory limit; the message is then
+    /// Accounts for entries from the leader. Returns false if memory or disk space is short; the message is then
     /// dropped, like a network loss.
     /// </summary>
-    internal bool TryAccept(ReadOnlySpan<LogEntry> entries)
+    internal bool TryAccept(ReadOnlySpan<LogEntry> entries, LogIndex leaderCommit)
     {
         var bytes = 0L;
         foreach (ref readonly var entry in entries)
@@ -38,17 +46,27 @@ internal sealed class WriteBacklog(ReplicatedLog log, DiskAdmission admission, D
             return true;
         if (!admission.Unwritten.Admits(bytes, isGroupIdle: _countedBytes == 0))
             return false;
+
+        // The leader stops sending after the next heartbeat, but a replica that catches up can fill a disk sooner.
+        var isCatchingUp = entries[^1].LastIndex <= leaderCommit;
+        if (isCatchingUp && !(node.IsVoter ? admission.IsAboveCritical : admission.Level == SpaceLevel.Sufficient))
+            return false;
         admission.UseSpace(bytes);
         return true;
     }
 
-    /// <summary>Updates the broker's total of unwritten bytes.</summary>
+    /// <summary>Updates the broker's totals of unwritten bytes and stalled logs.</summary>
     internal void RoundEnded()
     {
         var bytes = log.IsStopped ? 0 : log.Store.PendingBytes;
         if (bytes != _countedBytes)
             admission.Unwritten.Add(bytes - _countedBytes);
         _countedBytes = bytes;
+
+        var isStalled = !log.IsStopped && _stallCause?.Failure == DiskFailure.Full;
+        if (isStalled != _isCountedAsStalled)
+            admission.CountStalledLog(isStalled ? 1 : -1);
+        _isCountedAsStalled = isStalled;
     }
 
     /// <summary>

@@ -6,7 +6,7 @@ namespace RaftLog.Replication.Replicas.Leadership;
 /// <summary>
 /// The reasons for which a whole broker gives up leadership, and its limit on concurrent transfers. Thread-safe.
 /// </summary>
-internal sealed class BrokerLeadership(int handoversMax, DiskAdmission admission, DiskMonitor disk)
+internal sealed class BrokerLeadership(int handoversMax, DiskMonitor disk)
 {
     private volatile bool _isDraining;
     private volatile bool _isCutOffFromController;
@@ -35,8 +35,6 @@ internal sealed class BrokerLeadership(int handoversMax, DiskAdmission admission
         get => _isCutOffFromController;
         set => _isCutOffFromController = value;
     }
-
-    internal bool IsDiskFull => admission.RejectsWrites;
 
     internal DiskMonitor Disk => disk;
 

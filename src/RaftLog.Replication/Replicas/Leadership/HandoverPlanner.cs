@@ -24,7 +24,7 @@ internal readonly record struct LeaderCondition(
     bool IsCutOffFromController = false
 );
 
-/// <summary>An in-sync follower that is not in maintenance mode.</summary>
+/// <summary>An in-sync follower that is not in maintenance mode, and whose disk is not full.</summary>
 internal readonly record struct Successor(Member Member, LogIndex AckableIndex, DiskState Disk, bool HasFasterDisk);
 
 /// <summary>
@@ -111,7 +111,7 @@ internal sealed class HandoverPlanner(ReplicaSettings settings, IRandom random)
             null => HandoverReason.None,
             { HasCommitted: false, IsCorrupt: var isCorrupt } => isCorrupt ? HandoverReason.Stuck : HandoverReason.None,
             { IsDraining: true } => HandoverReason.Draining,
-            { IsDiskFull: true } => HandoverReason.DiskFull,
+            { IsDiskFull: true } when Choose(HandoverReason.DiskFull, followers) is not null => HandoverReason.DiskFull,
             _ when Remaining.Count > 0 => HandoverReason.Leaving,
             { IsCorrupt: true } => HandoverReason.Corrupt,
             { IsDiskFailed: true } when Choose(HandoverReason.DiskFailed, followers) is not null =>
@@ -145,8 +145,8 @@ internal sealed class HandoverPlanner(ReplicaSettings settings, IRandom random)
 
     private NodeId? Choose(HandoverReason reason, ReadOnlySpan<Successor> followers)
     {
-        // For a full disk or corrupt log, pick the successor at random, because a replica with the same problem
-        // declines the transfer. For a failed disk and in maintenance mode, a random choice spreads the load.
+        // For a corrupt log, pick the successor at random, because a replica with the same problem declines the
+        // transfer. For a full or failed disk and in maintenance mode, a random choice spreads the load.
         var isRandom =
             reason
             is HandoverReason.DiskFull

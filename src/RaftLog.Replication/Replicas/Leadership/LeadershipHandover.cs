@@ -35,7 +35,8 @@ internal sealed class LeadershipHandover(
 
     private bool IsInMaintenance => broker.BrokerInMaintenance == node.SelfId;
 
-    private bool IsDiskFull => broker.IsDiskFull || log.Health == ReplicaHealth.DiskFull;
+    private bool IsDiskFull =>
+        node.SpaceLevels.GetValueOrDefault(node.SelfId) == SpaceLevel.Full || log.Health == ReplicaHealth.DiskFull;
 
     /// <summary>True if no transfer is needed or in progress.</summary>
     internal bool MayQuiesce(bool isCorrupt) =>
@@ -127,7 +128,7 @@ internal sealed class LeadershipHandover(
         foreach (ref readonly var peer in members.CopyProgress())
         {
             var id = peer.Member.Node;
-            if (id != node.SelfId && id != broker.BrokerInMaintenance && members.IsInSync(peer))
+            if (id != node.SelfId && id != broker.BrokerInMaintenance && members.IsInSync(peer) && !peer.LacksSpace)
                 _followers.Add(
                     new(peer.Member, peer.AckableIndex, broker.Disk.StateOf(id), broker.Disk.IsMuchFaster(id))
                 );

@@ -29,14 +29,16 @@ internal sealed class MissingSegments(
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
     private readonly PartitionLog _log = log.Store;
-    private Offset _logStartOffset;
     private ITimer? _retry;
     private bool _isReported;
+
+    /// <summary>The argument of the last <see cref="Check"/>.</summary>
+    internal Offset LogStartOffset { get; private set; }
 
     /// <summary>
     /// True if the log's first offset is higher than its trim entries explain, as of the last commit.
     /// </summary>
-    internal bool StartsLate => _logStartOffset < _log.FirstOffset;
+    internal bool StartsLate => LogStartOffset < _log.FirstOffset;
 
     /// <summary>
     /// True if the oldest segments are known to be missing. This requires a commit in the current term. Until then, a
@@ -49,8 +51,8 @@ internal sealed class MissingSegments(
         && _log.TermAt(log.CommitIndex) == node.Term;
 
     /// <summary>
-    /// Called after each commit. Retries while segments are missing, because a replica that has them may return or
-    /// become leader.
+    /// Called after each commit and tick. Retries while segments are missing, because a replica that has them may
+    /// return or become leader.
     /// </summary>
     /// <param name="logStartOffset">
     /// The log start offset, including uncommitted trims. After a restart, the commit index may lie before a trim that
@@ -58,7 +60,7 @@ internal sealed class MissingSegments(
     /// </param>
     internal void Check(Offset logStartOffset)
     {
-        _logStartOffset = logStartOffset;
+        LogStartOffset = logStartOffset;
         if (_retry is not null || corruption.Detected?.Kind == CorruptionKind.MissingStart || !AreMissing)
             return;
 
@@ -103,7 +105,7 @@ internal sealed class MissingSegments(
                 "the oldest segment files are missing"
             )
             {
-                Offset = _logStartOffset,
+                Offset = LogStartOffset,
                 EndOffset = _log.FirstOffset,
             }
         );
@@ -117,6 +119,6 @@ internal sealed class MissingSegments(
     {
         _retry?.Dispose();
         _retry = null;
-        Check(_logStartOffset);
+        Check(LogStartOffset);
     }
 }

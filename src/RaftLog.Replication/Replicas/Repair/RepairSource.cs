@@ -24,7 +24,12 @@ internal sealed class RepairSource(
     private readonly PartitionLog _log = log.Store;
 
     /// <summary>Checks a request on the pump. Returns the blocking work that responds; null to ignore it.</summary>
-    internal Action? Prepare(in RaftMessage message)
+    /// <param name="message">The request.</param>
+    /// <param name="logStartOffset">
+    /// A replica that has deleted only the entries below this offset has no <see cref="MissingSegments"/>. It may know
+    /// of the trim only from one of the <see cref="TrimNotices"/>.
+    /// </param>
+    internal Action? Prepare(in RaftMessage message, Offset logStartOffset)
     {
         var request = RepairRequest.Of(message);
         if (log.IsWitness || !request.IsValid)
@@ -55,7 +60,10 @@ internal sealed class RepairSource(
 
         var requester = new Member(message.From, message.FromReplica);
         var envelope = RepairRequest.Envelope(RaftMessageKind.RepairResponse, node, requester, message.Sequence);
-        var plan = new Plan(request, last, isOpen, mustWait, lacksAnchor ? null : _log.Generation);
+        var plan = new Plan(request, last, isOpen, mustWait, lacksAnchor ? null : _log.Generation)
+        {
+            TrimmedEnd = message.Sequence == MissingSegments.Sequence ? logStartOffset : null,
+        };
         return () => Respond(plan, envelope with { SnapshotDone = isTrimmed });
     }
 
@@ -84,7 +92,7 @@ internal sealed class RepairSource(
         }
 
         var best = StartOf(quarantined) < StartOf(own) ? quarantined : own;
-        if (best.Entries.Count == 0)
+        if (best.Entries.Count == 0 || best.Entries[0].EndOffset <= plan.TrimmedEnd)
         {
             Reject(isTemporary: false);
             return;
@@ -173,5 +181,9 @@ internal sealed class RepairSource(
     /// <param name="IsOpen">False if the log is closed for corruption.</param>
     /// <param name="MustWait">True if the local entries may be sent only later.</param>
     /// <param name="AnchoredIn">The log generation in which the anchor was checked; null if the log lacks it.</param>
-    private sealed record Plan(RepairRequest Request, LogIndex Last, bool IsOpen, bool MustWait, long? AnchoredIn);
+    private sealed record Plan(RepairRequest Request, LogIndex Last, bool IsOpen, bool MustWait, long? AnchoredIn)
+    {
+        /// <summary>Entries that end at or below this offset are not sent; null to send all.</summary>
+        internal Offset? TrimmedEnd { get; init; }
+    }
 }

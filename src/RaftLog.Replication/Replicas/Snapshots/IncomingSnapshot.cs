@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Replicas.Snapshots;
 
@@ -8,26 +9,30 @@ namespace RaftLog.Replication.Replicas.Snapshots;
 /// The temporary file that collects a snapshot's chunks. It need not survive a crash, because an interrupted transfer
 /// restarts. All calls block and must run on I/O threads, one at a time.
 /// </summary>
-internal sealed class IncomingSnapshot(IDisk disk, string directory, RaftGroupId group)
+internal sealed class IncomingSnapshot(DataDirectory data, string directory, RaftGroupId group)
 {
     private readonly string _path = $"{directory}/incoming.tmp";
+    private readonly IDisk _disk = data.Disk;
 
-    /// <summary>Writes a chunk. Position 0 starts a new file.</summary>
+    /// <summary>
+    /// Writes a chunk. Position 0 starts a new file. May use the disk reserve, because the snapshot frees the log.
+    /// </summary>
     /// <exception cref="DiskException">The write failed.</exception>
-    internal void Write(long position, ReadOnlySpan<byte> bytes)
-    {
-        if (position == 0)
+    internal void Write(long position, Payload? chunk) =>
+        data.Reserve.RunWithReserve(() =>
         {
-            disk.CreateDirectory(directory);
+            if (position == 0)
+            {
+                _disk.CreateDirectory(directory);
 
-            // The log assumes that an existing directory is already durable.
-            disk.SyncDirectory(DiskPath.DirectoryOf(directory));
-            disk.DeleteFile(_path);
-        }
+                // The log assumes that an existing directory is already durable.
+                _disk.SyncDirectory(DiskPath.DirectoryOf(directory));
+                _disk.DeleteFile(_path);
+            }
 
-        using var file = disk.Open(_path, DiskOpenMode.OpenOrCreate);
-        file.Write(bytes, position);
-    }
+            using var file = _disk.Open(_path, DiskOpenMode.OpenOrCreate);
+            file.Write(chunk is null ? default : chunk.Span, position);
+        });
 
     /// <summary>
     /// Reads the whole file. Returns null unless it is a valid snapshot of this group; the CRC covers every byte.
@@ -35,9 +40,9 @@ internal sealed class IncomingSnapshot(IDisk disk, string directory, RaftGroupId
     /// <exception cref="DiskException">The read failed.</exception>
     internal LogSnapshot? Complete(long length)
     {
-        if (!disk.FileExists(_path))
+        if (!_disk.FileExists(_path))
             return null;
-        using var file = disk.Open(_path, DiskOpenMode.Read);
+        using var file = _disk.Open(_path, DiskOpenMode.Read);
         if (file.Length != length)
             return null;
         var bytes = new byte[length];

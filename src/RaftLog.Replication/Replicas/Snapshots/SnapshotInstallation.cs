@@ -30,7 +30,7 @@ internal sealed class SnapshotInstallation(
         chunk.Bytes?.AddReference();
         Run(chunk.Snapshot, chunk.Bytes, () =>
         {
-            incoming.Write(chunk.Offset, chunk.Bytes is null ? default : chunk.Bytes.Span);
+            incoming.Write(chunk.Offset, chunk.Bytes);
             return () => node.SnapshotChunkWritten(chunk);
         });
     }
