@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using RaftLog.Primitives;
 
 namespace RaftLog.Client.SchemaRegistry;
 
@@ -44,6 +45,7 @@ internal sealed class RegistryTransport : IDisposable
             {
                 PooledConnectionLifetime = TimeSpan.FromMinutes(5),
                 UseProxy = !_urls[0].IsLoopback,
+                ConnectCallback = HostConnector.ConnectAsync,
             };
         _http = new(handler, disposeHandler: options.HttpHandler is null)
         {

@@ -30,6 +30,7 @@ internal sealed class AdminEndpoint : IDisposable
             UseProxy = false,
             AllowAutoRedirect = false,
             ConnectTimeout = ConnectTimeout,
+            ConnectCallback = HostConnector.ConnectAsync,
         };
         if (url.Scheme == Uri.UriSchemeHttps)
             ConfigureTls(handler, tls, tls.ServerName ?? url.IdnHost);

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -28,13 +29,10 @@ internal static class BrokerConnector
     {
         using var limit = new CancellationTokenSource(options.ConnectTimeout, options.TimeProvider);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        var isAccepted = false;
+        Socket? socket = null;
         try
         {
-            await RunOnDedicatedThreadAsync(() => socket.Connect(address.Host, address.Port), linked.Token)
-                .ConfigureAwait(false);
-            isAccepted = true;
+            socket = await OpenSocketAsync(address, linked.Token).ConfigureAwait(false);
             accepted();
             var stream = new SocketStream(socket);
             KeepAlive(stream.Socket, options.TcpKeepAlive);
@@ -44,15 +42,15 @@ internal static class BrokerConnector
         }
         catch (Exception e)
         {
-            // On some systems Dispose blocks until a pending connect finishes, which can take minutes.
-            _ = Task.Run(socket.Dispose, CancellationToken.None);
+            if (socket is not null)
+                _ = Task.Run(socket.Dispose, CancellationToken.None);
             if (e is CallFailedException)
                 throw;
             ct.ThrowIfCancellationRequested();
             var detail = e switch
             {
                 _ when limit.IsCancellationRequested =>
-                    $"The broker {(isAccepted ? "accepted the connection but did not complete the TLS handshake" : "did not accept the connection")} within {options.ConnectTimeout.TotalSeconds} s.",
+                    $"The broker {(socket is not null ? "accepted the connection but did not complete the TLS handshake" : "did not accept the connection")} within {options.ConnectTimeout.TotalSeconds} s.",
                 IOException =>
                     $"The broker closed the connection during the TLS handshake: the listener may not use TLS. {options.Tls?.AdviceOnClose()}",
 
@@ -68,10 +66,21 @@ internal static class BrokerConnector
         }
     }
 
-    /// <summary>
-    /// Configures TCP keep-alive. Call this method after connecting: with these options set, a socket on Unix cannot
-    /// try a host's second address.
-    /// </summary>
+    private static async Task<Socket> OpenSocketAsync(BrokerAddress broker, CancellationToken ct)
+    {
+        IPAddress[] addresses = IPAddress.TryParse(broker.Host, out var literal) ? [literal] : [];
+        if (literal is null)
+            await RunOnDedicatedThreadAsync(() => addresses = Dns.GetHostAddresses(broker.Host), ct)
+                .ConfigureAwait(false);
+        return await HostConnector
+            .ConnectAsync(
+                addresses,
+                (socket, address, end) => RunOnDedicatedThreadAsync(() => socket.Connect(address, broker.Port), end),
+                ct
+            )
+            .ConfigureAwait(false);
+    }
+
     private static void KeepAlive(Socket socket, TimeSpan idle)
     {
         if (idle == Timeout.InfiniteTimeSpan)

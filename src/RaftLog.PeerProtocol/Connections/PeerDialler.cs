@@ -61,11 +61,11 @@ internal sealed class PeerDialler(TransportContext context)
         CancellationToken stopping
     )
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = await ConnectAsync(address, stopping);
         Stream? stream = null;
         try
         {
-            await ConnectAsync(socket, address, stopping);
+            SocketOutput.LimitUnsentBytes(socket);
             var liveness = new Liveness();
             using var deadline = new CancellationTokenSource(context.Options.HandshakeTimeout, context.Options.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stopping);
@@ -161,20 +161,18 @@ internal sealed class PeerDialler(TransportContext context)
         }
     }
 
-    private async Task ConnectAsync(Socket socket, PeerAddress address, CancellationToken stopping)
+    private async Task<Socket> ConnectAsync(PeerAddress address, CancellationToken stopping)
     {
         using var deadline = new CancellationTokenSource(context.Options.ConnectTimeout, context.Options.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stopping);
         try
         {
-            await socket.ConnectAsync(address.Host, address.Port, either.Token);
+            return await HostConnector.ConnectAsync(address.Host, address.Port, either.Token);
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
             throw new IOException($"connect timeout after {context.Options.ConnectTimeout.TotalMilliseconds:F0} ms");
         }
-
-        SocketOutput.LimitUnsentBytes(socket);
     }
 
     /// <summary>The peer was reachable, but TLS could not be established.</summary>

@@ -1,3 +1,5 @@
+using RaftLog.Primitives;
+
 namespace RaftLog.Server.Security.Authentication;
 
 /// <summary>The source of a token issuer's signing keys.</summary>
@@ -71,6 +73,7 @@ internal sealed class KeyUrl(Uri url) : IKeySource
                 AllowAutoRedirect = false,
                 UseCookies = false,
                 UseProxy = !url.IsLoopback,
+                ConnectCallback = HostConnector.ConnectAsync,
             }
         )
         {

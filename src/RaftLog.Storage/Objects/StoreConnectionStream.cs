@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using RaftLog.Primitives;
 
 namespace RaftLog.Storage.Objects;
 
@@ -19,17 +20,15 @@ internal sealed class StoreConnectionStream(Socket socket) : NetworkStream(socke
         CancellationToken cancellationToken
     )
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(context.DnsEndPoint, cancellationToken);
+            var socket = await HostConnector.ConnectAsync(
+                context.DnsEndPoint.Host,
+                context.DnsEndPoint.Port,
+                cancellationToken
+            );
             LimitUnsentBytes(socket);
             return new StoreConnectionStream(socket);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
         }
         finally
         {

@@ -97,6 +97,7 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
             AllowAutoRedirect = false,
             UseCookies = false,
             UseProxy = !options.TokenEndpoint!.IsLoopback,
+            ConnectCallback = HostConnector.ConnectAsync,
         };
         if (trust is null)
             return handler;
