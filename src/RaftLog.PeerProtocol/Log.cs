@@ -84,6 +84,18 @@ internal static partial class Log
     internal static partial void NotPassed(ILogger logger, NodeId peer, Exception exception);
 
     [LoggerMessage(
+        3015,
+        LogLevel.Warning,
+        "peer[{Peer}] is connected at its registered address {Address}, because {Seed} in cluster.seeds has failed. If the seed has moved, update cluster.seeds"
+    )]
+    internal static partial void ConnectedAtFallback(
+        ILogger logger,
+        NodeId peer,
+        PeerAddress address,
+        PeerAddress seed
+    );
+
+    [LoggerMessage(
         3014,
         LogLevel.Warning,
         "peer[{Peer}] at {Address} is connected without TLS because the TLS handshake failed: {Reason}"

@@ -59,8 +59,12 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
             {
                 if (node == _context.Options.SelfId)
                     continue;
-                if (_links.TryGetValue(node.Value, out var link) && link.Address == address)
+                if (
+                    _links.TryGetValue(node.Value, out var link)
+                    && (link.Address.Host, link.Address.Port) == (address.Host, address.Port)
+                )
                 {
+                    link.Address = address;
                     links.Add(node.Value, link);
                     continue;
                 }

@@ -51,6 +51,20 @@ public class LinkTests
     }
 
     [Fact]
+    public async Task A_peer_that_has_moved_is_reached_at_its_fallback_address()
+    {
+        await using var a = await TestPeer.StartAsync(1, configure: Quick);
+        await using var b = await TestPeer.StartAsync(2);
+        await using var successor = await TestPeer.StartAsync(3);
+        b.Introduce(a);
+
+        a.Introduce(b, successor.Address with { Fallback = b.Address });
+
+        await a.UntilConnectedAsync();
+        await a.LoggedAsync(LogLevel.Warning, "If the seed has moved, update cluster.seeds");
+    }
+
+    [Fact]
     public async Task A_peer_that_does_not_read_uses_only_its_budget_and_then_gets_every_entry_once()
     {
         const int Entries = 1000;

@@ -27,6 +27,7 @@ internal sealed class OutboundLane : IAsyncDisposable
     private Task _loop = Task.CompletedTask;
     private volatile int _failures;
     private long _lostAt;
+    private bool _dialsFallback;
     private volatile bool _wasLostTwice;
 
     internal OutboundLane(TransportContext context, PeerLink link, LaneKind kind)
@@ -141,15 +142,17 @@ internal sealed class OutboundLane : IAsyncDisposable
     {
         while (!_stop.IsCancellationRequested)
         {
-            if (await TryDialAsync() is not { } connection)
+            var address = (_dialsFallback ? _link.Address.Fallback : null) ?? _link.Address;
+            if (await TryDialAsync(address) is not { } connection)
             {
+                _dialsFallback = !_dialsFallback;
                 _failures++;
                 _firstAttempt.TrySetResult();
             }
             else
             {
                 var began = _context.Options.Time.GetTimestamp();
-                await ServeAsync(connection);
+                await ServeAsync(connection, address);
                 _failures =
                     _context.Options.Time.GetElapsedTime(began) >= _context.Options.ReconnectDelayMax
                     || connection.Reason is null
@@ -162,17 +165,17 @@ internal sealed class OutboundLane : IAsyncDisposable
         }
     }
 
-    private async Task<OutboundConnection?> TryDialAsync()
+    private async Task<OutboundConnection?> TryDialAsync(PeerAddress address)
     {
         LinkFailure failure;
         try
         {
-            return await _dialler.DialAsync(this, _link.Address, _link.Node, _stop.Token);
+            return await _dialler.DialAsync(this, address, _link.Node, _stop.Token);
         }
         catch (HandshakeRejectedException rejected)
         {
             failure = LinkFailure.Of(rejected);
-            LogRejection(rejected);
+            LogRejection(rejected, address);
 
             // Back off further: a misconfiguration is not fixed within milliseconds.
             _failures += 8;
@@ -188,7 +191,7 @@ internal sealed class OutboundLane : IAsyncDisposable
         {
             failure = LinkFailure.Of(failed);
             if (!_stop.IsCancellationRequested)
-                Log.Unreachable(_context.Logger, _link.Node, _link.Address, failure.Reason);
+                Log.Unreachable(_context.Logger, _link.Node, address, failure.Reason);
         }
 #pragma warning disable CA1031 // The lane's exception boundary: it must keep reconnecting after any error.
         catch (Exception unexpected)
@@ -200,7 +203,7 @@ internal sealed class OutboundLane : IAsyncDisposable
 
         _link.LastFailure = failure;
         lock (_gate)
-            Fail(new PeerCallException($"Node {_link.Node} at {_link.Address} cannot be reached: {failure.Reason}."));
+            Fail(new PeerCallException($"Node {_link.Node} at {address} cannot be reached: {failure.Reason}."));
         return null;
     }
 
@@ -210,9 +213,11 @@ internal sealed class OutboundLane : IAsyncDisposable
         _next = NewNext();
     }
 
-    private async Task ServeAsync(OutboundConnection connection)
+    private async Task ServeAsync(OutboundConnection connection, PeerAddress address)
     {
-        Log.Connected(_context.Logger, _link.Node, _link.Address, Kind, connection.Handshake.Version);
+        Log.Connected(_context.Logger, _link.Node, address, Kind, connection.Handshake.Version);
+        if (address == _link.Address.Fallback && Kind == LaneKind.Urgent)
+            Log.ConnectedAtFallback(_context.Logger, _link.Node, address, _link.Address);
         Interlocked.Increment(ref Counters.Connects);
         var reading = connection.RunAsync();
         lock (_gate)
@@ -248,7 +253,7 @@ internal sealed class OutboundLane : IAsyncDisposable
             Volatile.Write(ref _lostAt, _context.Options.Time.GetTimestamp());
             _link.LastFailure = new LinkFailure(reason);
             if (!_stop.IsCancellationRequested)
-                Log.Lost(_context.Logger, _link.Node, _link.Address, reason);
+                Log.Lost(_context.Logger, _link.Node, address, reason);
         }
 
         _ = RemoveWhenDrainedAsync(connection, reading);
@@ -307,11 +312,11 @@ internal sealed class OutboundLane : IAsyncDisposable
         await awake.CancelAsync();
     }
 
-    private void LogRejection(HandshakeRejectedException rejected)
+    private void LogRejection(HandshakeRejectedException rejected, PeerAddress address)
     {
         if (rejected.IsFromPeer)
-            Log.RefusedByPeer(_context.Logger, _link.Node, _link.Address, rejected.Code, rejected.Message);
+            Log.RefusedByPeer(_context.Logger, _link.Node, address, rejected.Code, rejected.Message);
         else
-            Log.PeerRefused(_context.Logger, _link.Node, _link.Address, rejected.Code, rejected.Message);
+            Log.PeerRefused(_context.Logger, _link.Node, address, rejected.Code, rejected.Message);
     }
 }

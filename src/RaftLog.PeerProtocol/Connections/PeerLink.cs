@@ -38,7 +38,8 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
 
     internal NodeId Node { get; }
 
-    internal PeerAddress Address { get; }
+    /// <summary>Only its <see cref="PeerAddress.Fallback"/> changes. Thread-safe.</summary>
+    internal PeerAddress Address { get; set; }
 
     internal PeerCounters Counters { get; } = new();
 

@@ -10,18 +10,18 @@ using RaftLog.Server.Configuration;
 namespace RaftLog.Server.Cluster.Controller;
 
 /// <summary>
-/// The other brokers and their addresses. In order of precedence, the sources are the configured seeds, the registered
-/// brokers, and discovered brokers. Pushes changes to the network and the Raft groups.
+/// The other brokers and their addresses. The sources are the configured seeds, the registered brokers, and discovered
+/// brokers. Pushes changes to the network and the Raft groups.
 /// </summary>
 internal sealed class PeerDirectory
 {
     private readonly NodeId _self;
     private readonly IPeerNetwork _network;
     private readonly ReplicationHost _host;
-    private readonly ImmutableDictionary<NodeId, PeerEndpoint> _seeds;
+    private readonly ImmutableDictionary<NodeId, PeerAddress> _seeds;
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<NodeId, bool> _hasOtherDirectory = [];
-    private ImmutableDictionary<NodeId, PeerEndpoint> _peers;
+    private ImmutableDictionary<NodeId, PeerAddress> _peers;
     private ImmutableDictionary<NodeId, PeerEndpoint> _discovered = ImmutableDictionary<NodeId, PeerEndpoint>.Empty;
     private volatile MetadataImage _image = MetadataImage.Empty;
 
@@ -35,7 +35,7 @@ internal sealed class PeerDirectory
                 static s =>
                 {
                     var (name, port) = HostAddress.Split(s.Address);
-                    return new PeerEndpoint(name, port);
+                    return new PeerAddress(name, port);
                 }
             );
         _peers = _seeds;
@@ -120,13 +120,12 @@ internal sealed class PeerDirectory
         var peers = _seeds.ToBuilder();
         foreach (var broker in _image.Brokers.Values)
         {
-            // Configured addresses take precedence, because operators use them to correct an address.
             if (broker.Id != _self && broker.Peer is { } endpoint)
-                peers.TryAdd(broker.Id, endpoint);
+                Add(broker.Id, endpoint);
         }
 
         foreach (var (broker, endpoint) in _discovered)
-            peers.TryAdd(broker, endpoint);
+            Add(broker, endpoint);
         var isSame =
             peers.Count == _peers.Count && peers.All(p => _peers.TryGetValue(p.Key, out var known) && known == p.Value);
         if (isSame)
@@ -135,5 +134,19 @@ internal sealed class PeerDirectory
         Volatile.Write(ref _peers, changed);
         _network.SetPeers(changed);
         _host.Peers.Set([.. changed.Keys]);
+
+        // A seed's configured address comes first, because operators use it to correct a registered address. A seed
+        // that has moved is still reached where it has registered.
+        void Add(NodeId broker, PeerEndpoint endpoint)
+        {
+            var address = new PeerAddress(endpoint.Host, endpoint.Port);
+            peers[broker] =
+                _seeds.TryGetValue(broker, out var seed) && seed != address
+                    ? seed with
+                    {
+                        Fallback = address,
+                    }
+                    : address;
+        }
     }
 }

@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Connections;
-using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 
@@ -31,7 +30,7 @@ internal interface IPeerNetwork : IPeerTransport, IPeerCalls, IAsyncDisposable
     void FilterHeartbeats(Func<PeerIdentity, bool> accepts);
 
     /// <summary>Sets the peers and their addresses. Peers that are no longer listed are disconnected.</summary>
-    void SetPeers(IReadOnlyDictionary<NodeId, PeerEndpoint> peers);
+    void SetPeers(IReadOnlyDictionary<NodeId, PeerAddress> peers);
 
     /// <summary>
     /// Completes when every current peer has responded or has failed its first connection attempt. By then, any

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
-using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
@@ -80,7 +79,7 @@ internal sealed class MemoryPeers
         private volatile Func<PeerIdentity, bool> _acceptsHeartbeat = static _ => true;
         private IPeerReceiver? _receiver;
         private IPeerCallHandler? _calls;
-        private volatile IReadOnlyDictionary<NodeId, PeerEndpoint> _peers = new Dictionary<NodeId, PeerEndpoint>();
+        private volatile IReadOnlyDictionary<NodeId, PeerAddress> _peers = new Dictionary<NodeId, PeerAddress>();
 
         public PeerIdentity Self { get; private set; } = self;
 
@@ -118,7 +117,7 @@ internal sealed class MemoryPeers
 
         public void FilterHeartbeats(Func<PeerIdentity, bool> accepts) => _acceptsHeartbeat = accepts;
 
-        public void SetPeers(IReadOnlyDictionary<NodeId, PeerEndpoint> peers) => _peers = peers;
+        public void SetPeers(IReadOnlyDictionary<NodeId, PeerAddress> peers) => _peers = peers;
 
         public void BindToCluster(string clusterId, IHistoryCheck history) =>
             (_history, Self) = (history, Self with { ClusterId = clusterId });

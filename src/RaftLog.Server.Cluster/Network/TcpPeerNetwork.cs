@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
-using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
@@ -20,7 +19,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     private readonly ClusterSecret? _secret;
     private IDisposable? _secretWatch;
     private PeerTransport? _transport;
-    private Dictionary<NodeId, PeerAddress> _peers = [];
+    private IReadOnlyDictionary<NodeId, PeerAddress> _peers = new Dictionary<NodeId, PeerAddress>();
     private volatile Func<PeerIdentity, bool> _acceptsHeartbeat = static _ => true;
 
     internal TcpPeerNetwork(
@@ -100,9 +99,9 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     public void FilterHeartbeats(Func<PeerIdentity, bool> accepts) => _acceptsHeartbeat = accepts;
 
     /// <inheritdoc/>
-    public void SetPeers(IReadOnlyDictionary<NodeId, PeerEndpoint> peers)
+    public void SetPeers(IReadOnlyDictionary<NodeId, PeerAddress> peers)
     {
-        _peers = peers.ToDictionary(static p => p.Key, static p => new PeerAddress(p.Value.Host, p.Value.Port));
+        _peers = peers;
         _transport?.SetPeers(_peers);
     }
 
