@@ -30,6 +30,9 @@ internal interface IClusterMetadata
     /// </summary>
     bool IsStale { get; }
 
+    /// <inheritdoc cref="BrokerAbsences.IsRecent"/>
+    bool HasRecentlyOmittedBroker { get; }
+
     /// <summary>
     /// True when this broker considers itself the controller, so metadata changes are decided locally instead of
     /// forwarded.

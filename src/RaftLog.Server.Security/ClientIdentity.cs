@@ -41,6 +41,15 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
     /// </summary>
     internal long? FirstStaleResponse { get; set; }
 
+    /// <summary>
+    /// The time of a response after which the client may hang until it is disconnected; 0 for none. Thread-safe.
+    /// </summary>
+    internal long MayHangSince
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>The client's self-reported library (KIP-511); null until reported.</summary>
     internal (string Name, string Version)? Software { get; set; }
 

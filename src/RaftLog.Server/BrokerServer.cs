@@ -125,11 +125,7 @@ public sealed class BrokerServer : IAsyncDisposable
         try
         {
             _health.State = BrokerState.Draining;
-
-            // A librdkafka producer hangs if its group coordinator leaves the metadata before it has responded with
-            // NOT_COORDINATOR (librdkafka issue 5511).
-            var grace = _endpoints.Composition.HasRecentTransactionalCommits ? drain / 5 : TimeSpan.Zero;
-            await _member.LeaveAsync(drain / 2, grace);
+            await _member.LeaveAsync(drain / 2);
             await _endpoints.DrainAsync(drain / 2, _node.Time, _node.DisconnectAsync);
             await _member.DisposeAsync();
             await _node.CloseAsync();

@@ -66,6 +66,8 @@ internal sealed class TestClusterMetadata : IClusterMetadata
 
     public bool IsStale { get; set; }
 
+    public bool HasRecentlyOmittedBroker { get; set; }
+
     /// <summary>Handles calls to a remote controller. When null, the calls are rejected.</summary>
     internal PeerCall? RemoteController { get; set; }
 

@@ -86,10 +86,13 @@ internal sealed class ClusterMember : IAsyncDisposable
             HoldsFormatLevel = node.Options.Cluster.HoldFormatLevel,
         };
         _reports = new LeaderReports(node.IsStandalone ? null : node.Host, _state, calls, node.Time, _logger);
+        var absences = new BrokerAbsences(node.Time);
+        _applier.Applying += absences.Apply;
         SubscribeToImages();
         Metadata = new ClusterMetadata(_state, _group, _applier, decider, calls, _registration, configs, self, _logger)
         {
             Host = node.Host,
+            Absences = absences,
         };
         Balancer = new Balancer(
             Metadata,
@@ -195,22 +198,16 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// Performs a controlled shutdown: transfers all leadership to in-sync replicas and notifies the controller. Best
     /// effort, limited to <paramref name="timeout"/>. Clients are still served meanwhile.
     /// </summary>
-    /// <param name="timeout">The limit for all steps.</param>
-    /// <param name="grace">The time for clients to learn of the new leaders before this broker is fenced.</param>
-    internal async Task LeaveAsync(TimeSpan timeout, TimeSpan grace)
+    internal async Task LeaveAsync(TimeSpan timeout)
     {
         if (_node.IsStandalone)
             return;
         using var limit = new CancellationTokenSource(timeout, _node.Time);
         try
         {
-            var (began, transferTimeout) = (_node.Time.GetTimestamp(), timeout * 0.8);
-            var left = await _node.Host.DrainAsync(transferTimeout);
+            var left = await _node.Host.DrainAsync(timeout * 0.8);
             if (left > 0)
                 NodeLog.StillLed(_logger, left);
-            var unused = transferTimeout - _node.Time.GetElapsedTime(began);
-            if (unused > TimeSpan.Zero)
-                await Task.Delay(grace < unused ? grace : unused, _node.Time, limit.Token);
             await _registration.LeaveAsync(limit.Token);
         }
         catch (OperationCanceledException)

@@ -89,6 +89,11 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     /// <summary>The host that tracks the peers' heartbeats and the disk.</summary>
     internal required ReplicationHost Host { private get; init; }
 
+    internal required BrokerAbsences Absences { private get; init; }
+
+    /// <inheritdoc/>
+    public bool HasRecentlyOmittedBroker => Absences.IsRecent;
+
     private bool HasLostController => _registration.IsControllerUnreachable && !IsController;
 
     /// <inheritdoc/>

@@ -10,17 +10,6 @@ namespace RaftLog.Server.CoordinatorRuntime.Groups;
 internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObserver observer)
     : Coordinator(services, KindOf(services, observer))
 {
-    private static readonly TimeSpan RecentCommitAgeMax = TimeSpan.FromSeconds(10);
-
-    private readonly TimeProvider _time = services.Time;
-    private long _transactionalCommitAt;
-
-    /// <summary>True if producers have sent offsets in a transaction to this broker within the last seconds.</summary>
-    internal bool HasRecentTransactionalCommits =>
-        Volatile.Read(ref _transactionalCommitAt) is not 0 and var at && _time.GetElapsedTime(at) < RecentCommitAgeMax;
-
-    internal void OnTransactionalCommit() => Volatile.Write(ref _transactionalCommitAt, _time.GetTimestamp());
-
     internal static CoordinatorKind KindOf(CoordinatorServices services, IGroupObserver observer)
     {
         var topics = new SharedTopicView();

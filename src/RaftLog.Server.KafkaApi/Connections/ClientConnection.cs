@@ -167,7 +167,7 @@ internal sealed class ClientConnection
             _responses.InFlight == 0
             && HasPassed(
                 Math.Max(Interlocked.Read(ref _lastActivityTimestamp), _responses.LastBusyTimestamp),
-                options.IdleTimeout
+                MayHang ? options.HangTimeout : options.IdleTimeout
             )
         )
         {
@@ -199,6 +199,9 @@ internal sealed class ClientConnection
 
     private ConnectionCloseReason? Reason =>
         Volatile.Read(ref _closeReason) is var end and >= 0 ? (ConnectionCloseReason)end : null;
+
+    /// <summary>True if the client has sent nothing since a response that can leave it hanging.</summary>
+    private bool MayHang => Client.MayHangSince >= Interlocked.Read(ref _lastActivityTimestamp);
 
     private bool IsUnauthenticated => Client.Sasl is { IsAuthenticated: false };
 

@@ -55,9 +55,6 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     internal ConnectionServices Connections =>
         _connections ?? throw new InvalidOperationException("CreateServices must be called first.");
 
-    /// <inheritdoc cref="GroupCoordinator.HasRecentTransactionalCommits"/>
-    internal bool HasRecentTransactionalCommits => _groups?.HasRecentTransactionalCommits == true;
-
     /// <summary>The supported Kafka APIs; empty before <see cref="CreateServices"/>.</summary>
     internal IReadOnlyCollection<ApiKey> ApiKeys =>
         _connections is { } open ? [.. open.Apis.All.Select(static api => api.Key)] : [];

@@ -453,7 +453,7 @@ public sealed class ClusterMembershipTests
         var partitions = cluster[leaving].Node.Host.Partitions.ToList();
         Assert.Contains(partitions, p => p.Status.IsLeader);
 
-        await cluster[leaving].Member.LeaveAsync(TestCluster.WaitTimeout, TimeSpan.Zero);
+        await cluster[leaving].Member.LeaveAsync(TestCluster.WaitTimeout);
 
         Assert.DoesNotContain(partitions, p => p.Status.IsLeader);
         Assert.False(cluster[leaving].Member.Metadata.IsController);

@@ -42,6 +42,8 @@ internal sealed class SoleController : IClusterMetadata, IMetadataQuorum
 
     public bool IsStale => false;
 
+    public bool HasRecentlyOmittedBroker => false;
+
     public bool IsController => true;
 
     public StateMachineReplicaStatus Status =>

@@ -43,7 +43,6 @@ internal sealed class TxnOffsetCommitHandler(
             return;
         }
 
-        Groups.OnTransactionalCommit();
         var call = new Commit(this, transactions, context, request, commit);
         context.SetPendingWork(call);
         Groups.Post(request.GroupId, call);

@@ -4,6 +4,7 @@ using RaftLog.Coordination.Transactions;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.CoordinatorRuntime.Transactions;
 using RaftLog.Server.KafkaApi.Requests;
@@ -19,8 +20,10 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 /// </remarks>
 internal sealed class AddOffsetsToTxnHandler(
     IAuthorizer authorizer,
+    IClusterMetadata cluster,
     GroupCoordinator groups,
     TransactionService transactions,
+    TimeProvider time,
     ILogger logger
 ) : AsyncRequestHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(logger)
 {
@@ -45,9 +48,14 @@ internal sealed class AddOffsetsToTxnHandler(
         var response = await transactions.Coordinator.DecideAsync(
             new JoinTransaction(request.TransactionalId, producer, [partition], Adds: true)
         );
-        return response.Error == ErrorCode.None
-            ? new AddOffsetsToTxnResponse()
-            : BuildErrorResponse(context, request, response.Error);
+        if (response.Error != ErrorCode.None)
+            return BuildErrorResponse(context, request, response.Error);
+
+        // librdkafka now contacts its cached group coordinator. If that broker has left the metadata meanwhile, the
+        // producer waits until any of its connections changes state (librdkafka issue 5511).
+        if (cluster.HasRecentlyOmittedBroker)
+            context.Client.MayHangSince = time.GetTimestamp();
+        return new AddOffsetsToTxnResponse();
     }
 
     /// <inheritdoc/>

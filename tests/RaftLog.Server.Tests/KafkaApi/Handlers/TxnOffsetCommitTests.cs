@@ -1,9 +1,7 @@
-using System.Diagnostics;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Tests.CoordinatorRuntime.Groups;
 using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
-using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
@@ -110,29 +108,5 @@ public sealed class TxnOffsetCommitTests : IAsyncLifetime
 
         Assert.Single(groups.Groups);
         Assert.Single(transactions.TransactionStates);
-    }
-
-    [Fact]
-    [Slow(SlowBecause.RealTime)]
-    public async Task A_stopping_coordinator_stays_in_the_metadata_while_transactional_producers_are_redirected()
-    {
-        await using var cluster = await TransactionCluster.StartAsync(brokers: 3);
-        var producer = await OffsetProducer.StartAsync(cluster);
-        await producer.InitAsync();
-        await producer.SendAsync(1);
-        var found = await cluster.RoundTripAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "g" }, 3);
-        var coordinator = cluster.Nodes[found.NodeId];
-        var image = () => cluster.Nodes.Image((found.NodeId % 3) + 1);
-        await producer.SendAsync(2);
-
-        var clock = Stopwatch.StartNew();
-        var stopping = coordinator.StopAsync(TimeSpan.FromSeconds(10));
-        await TestCluster.EventuallyAsync(() =>
-            stopping.IsCompleted || (image().TryGetBroker(new(found.NodeId), out var broker) && broker.IsFenced)
-        );
-
-        // Only a lower bound, which a slow machine cannot break.
-        Assert.True(clock.Elapsed > TimeSpan.FromSeconds(1.9), $"Fenced after {clock.Elapsed}.");
-        await stopping;
     }
 }

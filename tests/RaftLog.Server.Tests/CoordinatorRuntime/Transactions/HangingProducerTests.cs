@@ -1,0 +1,49 @@
+using RaftLog.Coordination.Transactions;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
+
+/// <summary>A librdkafka producer whose group coordinator has left the metadata waits for a disconnect.</summary>
+[Slow(SlowBecause.RealTime)]
+public sealed class HangingProducerTests
+{
+    [Fact]
+    public async Task After_a_restart_only_a_producer_that_is_silent_after_AddOffsetsToTxn_is_disconnected()
+    {
+        await using var cluster = await TransactionCluster.StartAsync(3);
+        var coordinator = await cluster.CoordinatorAsync();
+        var restarted = (coordinator % 3) + 1;
+        await cluster.Nodes.StopAsync(restarted);
+        await TestCluster.EventuallyAsync(() => cluster.Nodes.Image(coordinator).Brokers[restarted].IsFenced);
+        await cluster.StartBrokerAsync(restarted);
+
+        using var active = await AddOffsetsAsync(cluster, "active");
+        await active.RoundTripAsync(ApiKey.FindCoordinator, TransactionRequests.Find("active"), 4);
+        using var silent = await AddOffsetsAsync(cluster, "silent");
+
+        await silent.AssertClosedAsync();
+        await active.RoundTripAsync(ApiKey.FindCoordinator, TransactionRequests.Find("active"), 4);
+    }
+
+    /// <summary>Returns a connection whose last request was a successful AddOffsetsToTxn.</summary>
+    private static async Task<RawClient> AddOffsetsAsync(TransactionCluster cluster, string id)
+    {
+        var init = await cluster.RoundTripAsync<InitProducerIdResponse>(TransactionRequests.Init(id), 4);
+        var request = TransactionRequests.AddOffsets(
+            id,
+            new ProducerIdentity(init.ProducerId, init.ProducerEpoch),
+            "g"
+        );
+        RawClient? client = null;
+        await TestCluster.EventuallyAsync(async () =>
+        {
+            client?.Dispose();
+            client = await RawClient.ConnectAsync(cluster.Nodes[await cluster.CoordinatorAsync()].KafkaEndpoints[0]);
+            return TransactionCluster.ErrorIn(await client.RoundTripAsync(ApiKey.AddOffsetsToTxn, request, 3))
+                == ErrorCode.None;
+        });
+        return client!;
+    }
+}
