@@ -216,6 +216,9 @@ public sealed class ReplicationHost : IDisposable
     /// <summary>False while this broker's disk is full.</summary>
     public bool AcceptsProduces => !_services.Admission.IsFull;
 
+    /// <summary>The bytes that new replicas may take on this broker; <see cref="long.MaxValue"/> if unknown.</summary>
+    public long RoomForReplicas => _services.Admission.RoomForReplicas;
+
     /// <summary>Finds an open partition by name.</summary>
     public bool TryGet(TopicPartition name, [NotNullWhen(true)] out Partition? partition) =>
         (partition = _registry.FindPartition(name)) is not null;

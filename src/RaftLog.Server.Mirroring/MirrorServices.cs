@@ -18,8 +18,8 @@ internal sealed record MirrorServices
     /// <summary>The largest batch that the brokers can replicate and serve.</summary>
     public required int BatchBytesMax { get; init; }
 
-    /// <inheritdoc cref="MetadataMachine.ReplicasPerBrokerMax"/>
-    public required int? ReplicasPerBrokerMax { get; init; }
+    /// <inheritdoc cref="MetadataMachine.Limits"/>
+    public required PlacementLimits PlacementLimits { get; init; }
 
     /// <summary>The clock for timeouts and pauses.</summary>
     public required TimeProvider Time { get; init; }

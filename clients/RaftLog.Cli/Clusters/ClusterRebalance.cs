@@ -97,6 +97,7 @@ internal sealed class ClusterRebalance : Verb
             return;
         }
 
+        run.Terminal.WriteLines(runner.Warnings);
         var leaders = DisplayFormat.Count(needingElection.Count, "leader");
         await run.ConfirmAndApplyAsync(
             "ClusterRebalance",

@@ -159,22 +159,58 @@ internal sealed record ClusterStateSnapshot(
         Reassignments?.GetValueOrDefault(name) is { } move ? [.. move.Replicas.Except(move.Removing)] : state.Replicas;
 
     /// <summary>
-    /// Starts a plan for the given topics, or for all. It balances replica counts, and ignores sizes.
+    /// Starts a plan for the given topics, or for all. It prefers the brokers that have room for a replica.
+    /// <see cref="ReassignmentRunner"/> rejects a plan that does not fit.
     /// </summary>
     internal Placement NewPlacement(params string[] topics) => NewPlacement(topics, static _ => true);
 
     /// <inheritdoc cref="NewPlacement(string[])"/>
-    internal Placement NewPlacement(string[] topics, Func<PartitionDescription, bool> isReassignable) =>
-        new(
-            PlacementBrokers,
-            Partitions
-                .Where(p => topics.Length == 0 || topics.Contains(p.Name.Topic))
-                .Select(p => new PlacementPartition(p.Name, TargetReplicasOf(p.Name, p.State))
-                {
-                    Witness = Status.Find(p.Name)?.Witness,
-                    IsReassignable = isReassignable(p.State),
-                })
-        );
+    internal Placement NewPlacement(string[] topics, Func<PartitionDescription, bool> isReassignable)
+    {
+        var partitions = Partitions.Where(p => topics.Length == 0 || topics.Contains(p.Name.Topic)).ToList();
+        return new(
+            PlacementBrokers.Select(broker =>
+                RoomOf(broker.Id) is { } room
+                    ? broker with
+                    {
+                        CapacityBytes = room + partitions.Sum(p => BytesOn(broker.Id, p.Name)),
+                    }
+                    : broker
+            ),
+            partitions.Select(p => new PlacementPartition(p.Name, TargetReplicasOf(p.Name, p.State))
+            {
+                Witness = Status.Find(p.Name)?.Witness,
+                Bytes = BytesOf(p.Name) ?? 0,
+                IsReassignable = isReassignable(p.State),
+            })
+        )
+        {
+            MayExceedCapacity = true,
+        };
+    }
+
+    /// <summary>Returns a broker's data directories; none if it did not respond.</summary>
+    internal IEnumerable<DiskEvidence> DisksOf(int broker) =>
+        Status.FindBroker(broker)?.Disks
+        ?? LogDirs
+            .GetValueOrDefault(broker)
+            ?.Select(static each => new DiskEvidence(
+                each.Path,
+                each.TotalBytes,
+                each.UsableBytes,
+                IsOffline: each.IsOffline
+            ))
+        ?? [];
+
+    /// <summary>Returns the bytes that new replicas may take on a broker; null if unknown.</summary>
+    internal long? RoomOf(int broker) =>
+        DisksOf(broker).ToList() is [_, ..] disks && disks.TrueForAll(static disk => disk.RoomBytes is not null)
+            ? disks.Sum(static disk => disk.RoomBytes)
+            : null;
+
+    /// <summary>Returns the size of a partition's replica on a broker; 0 if there is none.</summary>
+    internal long BytesOn(int broker, TopicPartition name) =>
+        LogDirs.GetValueOrDefault(broker)?.Max(directory => directory.Replicas.GetValueOrDefault(name)?.Bytes) ?? 0;
 
     /// <summary>Returns the size of a partition's largest replica, or null if no broker reported it.</summary>
     internal long? BytesOf(TopicPartition name) =>

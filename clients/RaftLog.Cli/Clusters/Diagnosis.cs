@@ -88,22 +88,16 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
 
     private static BrokerEvidence EvidenceOf(ClusterStateSnapshot snapshot, BrokerDescription broker)
     {
-        var directories = snapshot.LogDirs.GetValueOrDefault(broker.Id);
         var evidence = snapshot.Status.FindBroker(broker.Id)
             ?? new BrokerEvidence(
                 broker.Id,
                 broker.IsFenced,
                 RequestFailure: null,
-                directories?.Select(static each => new DiskEvidence(
-                    each.Path,
-                    each.TotalBytes,
-                    each.UsableBytes,
-                    IsOffline: each.IsOffline
-                )) ?? [],
+                snapshot.DisksOf(broker.Id),
                 Checks: [],
                 AdviceIfLost: broker.IsFenced ? snapshot.AdviceIfLost(broker.Id) : null
             );
-        return directories is null
+        return !snapshot.LogDirs.ContainsKey(broker.Id)
             ? evidence with
             {
                 RequestFailure = $"Broker {broker.Id} did not respond at {ClusterRows.AddressOf(broker)}.",

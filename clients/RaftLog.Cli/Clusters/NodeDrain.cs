@@ -30,6 +30,8 @@ internal sealed class NodeDrain()
         var runner = new ReassignmentRunner(snapshot, placement.Reassignments) { DrainedBroker = id };
         var leaving = PartitionsOn(snapshot, id).ToList();
 
+        run.Terminal.WriteLines(runner.Warnings);
+
         // Warn about empty target brokers: the plan cannot distinguish a new broker from a broker that was just
         // drained.
         run.Terminal.WriteInfo(

@@ -40,6 +40,7 @@ internal sealed class PartitionReassign : PartitionVerb
                 "Start the broker, or choose running brokers: raftlog cluster nodes"
             );
         var runner = new ReassignmentRunner(snapshot, [new PlannedReassignment(name, from, to)]);
+        run.Terminal.WriteLines(runner.Warnings);
         var factor =
             to.Length == from.Count ? "" : $", and change its replication factor from {from.Count} to {to.Length}";
         return run.ConfirmAndApplyAsync(

@@ -17,7 +17,7 @@ internal sealed class ReassignmentRunner
 
     private readonly ClusterStateSnapshot _snapshot;
 
-    /// <exception cref="CliException">A partition has no leader to copy from.</exception>
+    /// <exception cref="CliException">A partition has no leader to copy from, or the copies do not fit.</exception>
     internal ReassignmentRunner(ClusterStateSnapshot snapshot, IEnumerable<PlannedReassignment> moves)
     {
         (_snapshot, Reassignments) = (snapshot, [.. moves]);
@@ -31,6 +31,7 @@ internal sealed class ReassignmentRunner
                 $"Partition {stuck.Partition} has no leader to copy it from.",
                 "raftlog cluster health"
             );
+        RequireRoom();
     }
 
     internal IReadOnlyList<PlannedReassignment> Reassignments { get; }
@@ -67,6 +68,23 @@ internal sealed class ReassignmentRunner
             .SelectMany(static move => move.To)
             .Except(_snapshot.Partitions.SelectMany(static p => p.State.Replicas))
             .Order();
+
+    /// <summary>The risks to show before the plan is confirmed.</summary>
+    internal IEnumerable<string> Warnings
+    {
+        get
+        {
+            var exposed = Reassignments
+                .Where(move =>
+                    _snapshot.Status.Find(move.Partition)?.Witness is { } witness
+                    && move.To.Except(move.From).Contains(witness)
+                )
+                .Select(static move => $"{move.Partition}")
+                .ToList();
+            if (exposed.Count > 0)
+                yield return $"Warning: a new replica replaces the witness of {Phrases.List(exposed)}. Until it has caught up, the failure of one broker takes such a partition offline. Do not restart a broker meanwhile.";
+        }
+    }
 
     /// <summary>Starts the reassignments and waits for them to complete.</summary>
     /// <param name="run">The current invocation.</param>
@@ -158,6 +176,34 @@ internal sealed class ReassignmentRunner
                 )
             )
             ?.Partition;
+    }
+
+    /// <summary>
+    /// Counts the ongoing reassignments too. A departing replica frees its space only after it has been copied.
+    /// </summary>
+    private void RequireRoom()
+    {
+        var copies =
+            from move in Reassignments
+            from broker in move.To.Except(move.From)
+            select (move.Partition, Broker: broker);
+        var ongoing =
+            from move in _snapshot.Reassignments?.Where(each => !Planned.ContainsKey(each.Key)) ?? []
+            from broker in move.Value.Adding
+            select (Partition: move.Key, Broker: broker);
+        var partitionsByBroker = copies
+            .Concat(ongoing)
+            .ToLookup(static each => each.Broker, static each => each.Partition);
+        foreach (var broker in copies.Select(static each => each.Broker).Distinct().Order())
+        {
+            var needed = partitionsByBroker[broker]
+                .Sum(name => (_snapshot.BytesOf(name) ?? 0) - _snapshot.BytesOn(broker, name));
+            if (_snapshot.RoomOf(broker) is { } room && (needed > room || room == 0))
+                throw CliException.Unchanged(
+                    $"The new replicas do not fit: broker {broker} needs {DisplayFormat.Bytes(needed)}, and has room for {DisplayFormat.Bytes(room)}.",
+                    "Enlarge its volume, trim or delete a topic, add a broker, or reassign fewer partitions."
+                );
+        }
     }
 
     private long? BytesOf(PlannedReassignment move) => move.Copies * _snapshot.BytesOf(move.Partition);

@@ -69,8 +69,24 @@ internal sealed record DiskEvidence(
     long? TotalBytes,
     long? FreeBytes,
     bool IsFull = false,
-    bool IsOffline = false
-);
+    bool IsOffline = false,
+    long? MinimumBytes = null
+)
+{
+    /// <summary>The bytes that new replicas may take. Assumes the default minimum if the broker reports none.</summary>
+    internal long? RoomBytes =>
+        (TotalBytes, FreeBytes) switch
+        {
+            _ when IsFull || IsOffline => 0,
+            (> 0 and { } total, >= 0 and { } free) => FreeSpaceRule
+                .For(MinimumBytes ?? FreeSpaceRule.DefaultMinFreeDisk, total)
+                .RoomForReplicas(free),
+            _ => null,
+        };
+
+    internal static DiskEvidence Of(DiskUse disk) =>
+        new(disk.Path, disk.TotalBytes, disk.FreeBytes, disk.IsFull, MinimumBytes: disk.ReserveBytes);
+}
 
 /// <summary>
 /// A partition's condition from <see cref="HealthRules.ConditionOf"/>, and the brokers of its replicas outside the ISR.

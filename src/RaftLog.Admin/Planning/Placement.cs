@@ -68,6 +68,12 @@ internal sealed class Placement
     /// </summary>
     internal int? CopiesMax { get; init; }
 
+    /// <summary>
+    /// True to place a replica that a partition lacks even if no disk has room for it, so that the caller can report
+    /// the shortfall.
+    /// </summary>
+    internal bool MayExceedCapacity { get; init; }
+
     internal IEnumerable<PlannedReassignment> Reassignments =>
         _slots
             .Select(static slot => new PlannedReassignment(slot.Before.Name, slot.Before.Replicas, slot.Replicas)
@@ -99,7 +105,7 @@ internal sealed class Placement
         {
             foreach (var slot in Changeable.Where(slot => slot.Replicas.Contains(broker)))
             {
-                if (_racks.Pick(Staying(slot, broker), Receivers(slot, RepairUsageMax)) is { } best)
+                if (PickForRepair(slot, Staying(slot, broker)) is { } best)
                     Replace(slot, broker, best);
                 else
                     stuck.Add(slot.Before);
@@ -122,7 +128,7 @@ internal sealed class Placement
         {
             while (slot.Replicas.Count < replicas)
             {
-                if (_racks.Pick(slot.Replicas, Receivers(slot, RepairUsageMax)) is not { } best)
+                if (PickForRepair(slot, slot.Replicas) is not { } best)
                     return false;
                 slot.Replicas.Add(best);
                 Count(slot, best, 1);
@@ -346,6 +352,10 @@ internal sealed class Placement
             && _racks.RackMates(broker, [witness]) > 0, LoadOf(broker), slot.TopicLoad.GetValueOrDefault(broker)
         select broker;
 
+    private int? PickForRepair(Slot slot, List<int> staying) =>
+        _racks.Pick(staying, Receivers(slot, RepairUsageMax))
+        ?? (MayExceedCapacity ? _racks.Pick(staying, Receivers(slot, double.PositiveInfinity)) : null);
+
     /// <summary>Picks the witness for these replicas. Among equals, the current witness stays.</summary>
     private int? BestWitness(Slot slot, List<int> replicas)
     {
@@ -382,7 +392,10 @@ internal sealed class Placement
         !slot.Replicas.Contains(broker)
         && broker != slot.Before.Avoid
         && LoadOf(broker) < _brokers[broker].ReplicasMax
-        && _peakBytes.GetValueOrDefault(broker) + slot.Before.Bytes < usageMax * _brokers[broker].CapacityBytes;
+        && (
+            double.IsInfinity(usageMax)
+            || _peakBytes.GetValueOrDefault(broker) + slot.Before.Bytes < usageMax * _brokers[broker].CapacityBytes
+        );
 
     private int LoadOf(int broker) => _load.GetValueOrDefault(broker);
 

@@ -34,11 +34,8 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// <summary>The newest format level this broker supports. Only upgrade tests override it.</summary>
     public int FormatLevelMax { get; init; } = ClusterFeatures.FormatLevelMax;
 
-    /// <summary>
-    /// The number of replicas on a broker above which new partitions are rejected; null for no limit. Coordinators can
-    /// always create their topics.
-    /// </summary>
-    public int? ReplicasPerBrokerMax { get; init; }
+    /// <summary>The limits for new partitions.</summary>
+    public PlacementLimits Limits { get; init; } = new();
 
     /// <summary>The metadata with everything replayed so far.</summary>
     public MetadataImage Image { get; private set; } = MetadataImage.Empty;
@@ -153,10 +150,7 @@ public sealed class MetadataMachine(ConfigLookup lookup)
         bool validateOnly,
         TopicMutationCheck? mutationCheck = null
     ) =>
-        new TopicCreation(Image, lookup, new ReplicaLimit(Image, ReplicasPerBrokerMax), mutationCheck).Decide(
-            topics,
-            validateOnly
-        );
+        new TopicCreation(Image, lookup, new BrokerCapacity(Image, Limits), mutationCheck).Decide(topics, validateOnly);
 
     /// <summary>
     /// Auto-creates topics from a Metadata request, with default settings. Returns UNKNOWN_TOPIC_OR_PARTITION if
@@ -167,7 +161,7 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     public Decision<ImmutableArray<CreateTopicResult>> DecideAutoCreateTopics(
         ImmutableArray<NewTopic> topics,
         int seedBrokers
-    ) => AutoCreation.Decide(Image, lookup, topics, seedBrokers, new ReplicaLimit(Image, ReplicasPerBrokerMax));
+    ) => AutoCreation.Decide(Image, lookup, topics, seedBrokers, new BrokerCapacity(Image, Limits));
 
     /// <summary>
     /// Creates a coordinator's topic on first use, regardless of <c>auto.create.topics.enable</c>. Returns
@@ -190,14 +184,7 @@ public sealed class MetadataMachine(ConfigLookup lookup)
         ImmutableArray<NewPartitionsSpec> topics,
         bool validateOnly,
         TopicMutationCheck? mutationCheck = null
-    ) =>
-        PartitionAddition.Decide(
-            Image,
-            topics,
-            validateOnly,
-            new ReplicaLimit(Image, ReplicasPerBrokerMax),
-            mutationCheck
-        );
+    ) => PartitionAddition.Decide(Image, topics, validateOnly, new BrokerCapacity(Image, Limits), mutationCheck);
 
     /// <summary>
     /// Applies a report from <paramref name="reporter"/> on partitions that it leads. Stale or unchanged rows are

@@ -132,13 +132,8 @@ internal sealed class FrameDecoder(NodeId from, NodeId to, PayloadPool pool)
 
         // Release 0.3.0 sends no space report.
         SpaceReport? space = null;
-        if (
-            reader.Remaining >= 1 + (2 * sizeof(long))
-            && reader.TryByte(out var level)
-            && reader.TryUInt64(out var room)
-            && reader.TryUInt64(out var inFlight)
-        )
-            space = new SpaceReport((SpaceLevel)level, long.CreateSaturating(room), long.CreateSaturating(inFlight));
+        if (reader.Remaining >= 1 + sizeof(long) && reader.TryByte(out var level) && reader.TryUInt64(out var inFlight))
+            space = new SpaceReport((SpaceLevel)level, long.CreateSaturating(inFlight));
         sink.OnNodeHeartbeat(new NodeHeartbeat(new QuiesceDigest(count, sum), disk, space));
         return true;
     }

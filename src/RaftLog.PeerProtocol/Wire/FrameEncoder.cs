@@ -16,7 +16,6 @@ internal static class FrameEncoder
         if (heartbeat.Space is { } space)
         {
             buffer.WriteByte((byte)space.Level);
-            buffer.WriteUInt64((ulong)space.RoomBytes);
             buffer.WriteUInt64((ulong)space.InFlightBytesMax);
         }
 

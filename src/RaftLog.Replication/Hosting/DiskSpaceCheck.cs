@@ -58,7 +58,7 @@ internal sealed class DiskSpaceCheck(
     /// <summary>Updates this broker's entry in the cluster's view, and returns it. Thread-safe.</summary>
     internal SpaceReport Report()
     {
-        var report = new SpaceReport(admission.Level, admission.RoomForReplicas, options.InFlightBytesMax);
+        var report = new SpaceReport(admission.Level, options.InFlightBytesMax);
         var isFull = report.Level == SpaceLevel.Full ? 1 : 0;
         if (Interlocked.Exchange(ref _wasFull, isFull) != isFull)
         {

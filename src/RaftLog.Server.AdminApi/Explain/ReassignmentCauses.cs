@@ -1,3 +1,4 @@
+using RaftLog.Admin.Health;
 using RaftLog.Admin.Models;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
@@ -112,6 +113,17 @@ internal static class ReassignmentCauses
             );
         }
 
+        if (
+            partition.Snapshot.Observations.GetValueOrDefault(broker)?.Disk is { } disk
+            && DiskEvidence.Of(disk).RoomBytes == 0
+        )
+            return Blocked(
+                partition,
+                $"{subject} is paused, because that broker's disk is low on space.",
+                [],
+                "Free disk space on the broker",
+                broker
+            );
         return OfCatchUp(partition, broker, leader, subject);
     }
 

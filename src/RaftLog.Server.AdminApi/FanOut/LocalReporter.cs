@@ -1,5 +1,6 @@
 using System.Net;
 using RaftLog.Admin.Models;
+using RaftLog.Primitives;
 using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Health;
@@ -8,7 +9,6 @@ using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.Mirroring;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Security;
-using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.AdminApi.FanOut;
 
@@ -38,9 +38,7 @@ internal sealed class LocalReporter(
             Principal = query.Principal,
         };
         var caller = callers.Create(client);
-        var watch = query.Watch is { } wanted
-            ? await sampler.SampleAsync(wanted, () => Disk(new ReplicaHealthSnapshot(node, member)))
-            : null;
+        var watch = query.Watch is { } wanted ? await sampler.SampleAsync(wanted, Disk) : null;
         return new BrokerReport(
             Self,
             query.Vitals ? BuildStatus() : null,
@@ -85,7 +83,7 @@ internal sealed class LocalReporter(
                 Durations.Of(metrics.Raft.Commits),
                 Durations.Of(metrics.Storage.Syncs)
             ),
-            Disk(replicaHealth),
+            Disk(),
             new ElectionCounts(Self, won, lost, leaderChanges),
             [
                 .. BrokerHealth
@@ -107,7 +105,7 @@ internal sealed class LocalReporter(
         );
     }
 
-    private DiskUse Disk(ReplicaHealthSnapshot replicaHealth)
+    private DiskUse Disk()
     {
         List<ReplicaSize> sizes =
         [
@@ -126,7 +124,7 @@ internal sealed class LocalReporter(
             space?.Free,
             reserve,
             sizes.Sum(static size => size.Bytes),
-            replicaHealth.IsDiskFull(),
+            !node.Host.AcceptsProduces,
             [
                 .. sizes
                     .OrderByDescending(static size => size.Bytes)

@@ -55,7 +55,7 @@ internal static class Diagnosis
                 id,
                 cluster.IsDown(id),
                 cluster.Missing.Find(gap => gap.Broker == id)?.Reason,
-                report?.Disk is { } disk ? [new(disk.Path, disk.TotalBytes, disk.FreeBytes, disk.IsFull)] : [],
+                report?.Disk is { } disk ? [DiskEvidence.Of(disk)] : [],
                 report?.Checks ?? [],
                 report?.UnderMinInSync,
                 cluster.IsDown(id) ? LostBrokerAdvice.For(id, cluster.Controller is not null, running, hosted) : null,

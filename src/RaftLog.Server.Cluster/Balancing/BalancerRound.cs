@@ -65,7 +65,7 @@ internal sealed class BalancerRound(
                 || broker.Id == image.BrokerInMaintenance()
                 || Unstable.Contains(broker.Id.Value),
             IsDown = load is null,
-            CapacityBytes = load is null ? 0 : long.CreateSaturating((Int128)load.FreeBytes + load.Sizes.Values.Sum()),
+            CapacityBytes = load is null ? 0 : long.CreateSaturating((Int128)load.RoomBytes + load.Sizes.Values.Sum()),
             ReplicasMax = load?.ReplicasMax ?? 0,
         };
 
@@ -269,7 +269,7 @@ internal sealed class BalancerRound(
         && partition
             .Target.Except(partition.State.Voters)
             .All(replica =>
-                image.IsReplicaLive(replica) && loads.GetValueOrDefault(replica.Node.Value) is not { FreeBytes: 0 }
+                image.IsReplicaLive(replica) && loads.GetValueOrDefault(replica.Node.Value) is not { RoomBytes: 0 }
             );
 
     private bool HasHealthyMajority(PartitionImage partition) =>

@@ -9,22 +9,22 @@ namespace RaftLog.Server.Cluster.Balancing;
 /// <remarks>
 /// Wire format (the request is empty, and readers ignore trailing bytes):
 /// <code>
-/// free bytes : int64 | replicas max : int32 | count : int32
+/// room bytes : int64 | replicas max : int32 | count : int32
 /// count x { topic id : uuid | partition : int32 | bytes : int64 }
 /// uptime in ms : int64, which release 0.2.0 omits
 /// </code>
 /// </remarks>
-/// <param name="FreeBytes">The free disk space; 0 while the broker rejects produce requests.</param>
+/// <param name="RoomBytes">The disk space that new replicas may take.</param>
 /// <param name="ReplicasMax">The number of replicas that the broker has memory for.</param>
 /// <param name="Sizes">The size of each local replica.</param>
-internal sealed record BrokerLoad(long FreeBytes, int ReplicasMax, IReadOnlyDictionary<RaftGroupId, long> Sizes)
+internal sealed record BrokerLoad(long RoomBytes, int ReplicasMax, IReadOnlyDictionary<RaftGroupId, long> Sizes)
 {
     /// <summary>The time since the broker's process started; null if the broker does not report it.</summary>
     internal TimeSpan? Uptime { get; init; }
 
     internal static BrokerLoad Of(ReplicationHost host, int? replicasMax) =>
         new(
-            host.AcceptsProduces ? host.Space?.Free ?? 0 : 0,
+            host.RoomForReplicas,
             replicasMax ?? int.MaxValue,
             host.Partitions.DistinctBy(static each => each.Id)
                 .ToDictionary(static each => each.Id, static each => each.SizeInBytes)
@@ -34,11 +34,11 @@ internal sealed record BrokerLoad(long FreeBytes, int ReplicasMax, IReadOnlyDict
     internal static BrokerLoad Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new KafkaReader(bytes);
-        var (free, replicasMax) = (reader.ReadInt64(), reader.ReadInt32());
+        var (room, replicasMax) = (reader.ReadInt64(), reader.ReadInt32());
         Dictionary<RaftGroupId, long> sizes = [];
         for (var left = reader.ReadInt32(); left > 0; left--)
             sizes[new(reader.ReadUuid(), reader.ReadInt32())] = reader.ReadInt64();
-        return new(free, replicasMax, sizes)
+        return new(room, replicasMax, sizes)
         {
             Uptime = reader.Remaining > 0 ? TimeSpan.FromMilliseconds(reader.ReadInt64()) : null,
         };
@@ -48,7 +48,7 @@ internal sealed record BrokerLoad(long FreeBytes, int ReplicasMax, IReadOnlyDict
     {
         var output = new ArrayBufferWriter<byte>();
         var writer = new KafkaWriter(output);
-        writer.WriteInt64(FreeBytes);
+        writer.WriteInt64(RoomBytes);
         writer.WriteInt32(ReplicasMax);
         writer.WriteInt32(Sizes.Count);
         foreach (var (group, size) in Sizes)

@@ -61,7 +61,7 @@ internal sealed class BrokerHealth : IBrokerHealth
             .. Tiering(node, member),
             // These checks do not affect readiness: one failed partition must not take the others out of service, or
             // block an orchestrator forever.
-            .. OptionalChecks(replicaHealth),
+            .. OptionalChecks(replicaHealth, isFull: !node.Host.AcceptsProduces),
             Clock(node, member),
             .. node.ExpiredCertificates is [_, ..] expired ? (HealthCheck[])[Certificates(expired)] : [],
         ];
@@ -101,7 +101,7 @@ internal sealed class BrokerHealth : IBrokerHealth
     }
 
     /// <summary>Checks that need an operator's attention but do not affect readiness.</summary>
-    private static IEnumerable<HealthCheck> OptionalChecks(ReplicaHealthSnapshot replicaHealth)
+    private static IEnumerable<HealthCheck> OptionalChecks(ReplicaHealthSnapshot replicaHealth, bool isFull)
     {
         var problems = replicaHealth.StorageProblems();
         yield return new HealthCheck(
@@ -115,11 +115,10 @@ internal sealed class BrokerHealth : IBrokerHealth
             "leaders",
             leaderless.Count == 0,
             leaderless.Count == 0
-                ? "every partition has a leader"
+                ? "every partition of this broker has a leader"
                 : $"missing for {ReplicaHealthSnapshot.FormatNames(leaderless)}",
             IsRequired: false
         );
-        var isFull = replicaHealth.IsDiskFull();
         yield return new HealthCheck(
             "disk",
             !isFull,

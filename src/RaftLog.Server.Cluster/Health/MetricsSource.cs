@@ -71,7 +71,7 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
         if (node.Host.Space is { } space)
             yield return new DiskSample(node.Partitions.Path, space.Free, space.Total)
             {
-                IsFull = new ReplicaHealthSnapshot(node, member).IsDiskFull(),
+                IsFull = !node.Host.AcceptsProduces,
                 IsSlow = node.Host.Disk.Report.State != DiskState.Healthy,
                 IsFailed = node.Host.Disk.IsFailed,
                 Latency = node.Host.Disk.Report.Latency,

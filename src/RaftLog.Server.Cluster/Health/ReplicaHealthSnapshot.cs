@@ -27,7 +27,6 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
         Failed,
         CorruptRecords,
         Refilling,
-        DiskFull,
         OutOfFiles,
         Leaderless,
         UnderMinInSync,
@@ -100,10 +99,6 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
     /// <summary>Partitions led by this broker that reject acks=all because they are under min ISR.</summary>
     internal IReadOnlyList<string> UnderMinInSync() => Names(ReplicaProblem.UnderMinInSync);
 
-    /// <summary>True when this broker, or any of its partitions, rejects produces because the disk is full.</summary>
-    internal bool IsDiskFull() =>
-        !node.Host.AcceptsProduces || Problems.Exists(static each => each.Trouble == ReplicaProblem.DiskFull);
-
     /// <summary>Partitions whose writes wait for a file descriptor or for kernel memory.</summary>
     internal List<string> OutOfFiles() => Names(ReplicaProblem.OutOfFiles);
 
@@ -141,15 +136,8 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
                 found.Add((partition.Name, ReplicaProblem.Corrupt));
             if (status.Health == ReplicaHealth.Failed)
                 found.Add((partition.Name, ReplicaProblem.Failed));
-            if (status.Health == ReplicaHealth.DiskFull)
-                found.Add(
-                    (
-                        partition.Name,
-                        partition.StorageShortage == DiskFailure.Resources
-                            ? ReplicaProblem.OutOfFiles
-                            : ReplicaProblem.DiskFull
-                    )
-                );
+            if (status.Health == ReplicaHealth.DiskFull && partition.StorageShortage == DiskFailure.Resources)
+                found.Add((partition.Name, ReplicaProblem.OutOfFiles));
             if (isInUse && partition.Corruption is not null)
                 found.Add((partition.Name, ReplicaProblem.CorruptRecords));
             if (isInUse && IsRecovering(partition))

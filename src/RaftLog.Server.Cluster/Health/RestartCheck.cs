@@ -68,7 +68,7 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
             .. unopened.Length > 0
                 ? [$"cannot be opened here: {ReplicaHealthSnapshot.FormatNames(unopened)}"]
                 : Array.Empty<string>(),
-            .. SlowDisks(),
+            .. UnusableDisks(),
             .. Metadata(),
             .. node
                 .Host.Partitions.UserTopicsFirst(static each => each.Name)
@@ -85,11 +85,17 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
             ? [$"the certificate in {PeerTls.Section} has expired, so this broker could not start again"]
             : [];
 
-    /// <summary>The idle replicas on a hung disk stay in the ISR, but could not vote or acknowledge.</summary>
-    private IEnumerable<string> SlowDisks() =>
-        node
-            .Host.Peers.Alive.Where(peer => node.Host.Disk.StateOf(peer) != DiskState.Healthy)
-            .Select(static peer => $"the disk of broker {peer} is slow or hung");
+    /// <summary>The idle replicas on a hung or full disk stay in the ISR, but could not acknowledge records.</summary>
+    private IEnumerable<string> UnusableDisks()
+    {
+        foreach (var peer in node.Host.Peers.Alive)
+        {
+            if (node.Host.Disk.StateOf(peer) != DiskState.Healthy)
+                yield return $"the disk of broker {peer} is slow or hung";
+            if (node.Host.ClusterSpace.IsFull(peer))
+                yield return $"the disk of broker {peer} is full";
+        }
+    }
 
     private IEnumerable<string> Metadata()
     {

@@ -206,6 +206,13 @@ internal sealed class BrokerNode
         }
     }
 
+    internal PlacementLimits PlacementLimits =>
+        new()
+        {
+            ReplicasPerBrokerMax = Limits.Memory.Replicas,
+            IsShortOfSpace = broker => Host.ClusterSpace.Levels.ContainsKey(broker),
+        };
+
     /// <summary>Starts connecting to other brokers and serving their calls.</summary>
     /// <exception cref="BrokerStartException">The seeds run another history of this cluster.</exception>
     internal async Task ConnectAsync(CancellationToken cancellationToken)

@@ -47,11 +47,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         var replica = new ReplicaIdentity(self.Node, self.NodeUuid);
         var configs = ConfigsOf(node);
         _state = new MetadataState(
-            new MetadataMachine(configs)
-            {
-                FormatLevelMax = node.FormatLevelMax,
-                ReplicasPerBrokerMax = node.Limits.Memory.Replicas,
-            }
+            new MetadataMachine(configs) { FormatLevelMax = node.FormatLevelMax, Limits = node.PlacementLimits }
         );
         _restoring = new RestoringReplicas(
             node.Host,

@@ -130,7 +130,7 @@ internal sealed class TopicFollower(SourceCluster source, MirrorServices service
             image,
             services.Cluster.Configs,
             mirror,
-            services.ReplicasPerBrokerMax,
+            services.PlacementLimits,
             services.Cluster.NewTopicId
         ).Decide(topics);
 }

@@ -367,7 +367,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
                 Math.Min(node.Options.Network.RequestBytesMax, memory.RequestBytes),
                 PeerTransportOptions.EntryBytesMax
             ),
-            ReplicasPerBrokerMax = memory.Replicas,
+            PlacementLimits = node.PlacementLimits,
             Time = node.Time,
             Calendar = node.Calendar,
             Logger = loggers.CreateLogger(MirrorLog.Category),

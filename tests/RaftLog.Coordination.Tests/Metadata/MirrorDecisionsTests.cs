@@ -137,7 +137,7 @@ public class MirrorDecisionsTests
                     Image,
                     _controller.Lookup,
                     Mirror,
-                    replicasPerBrokerMax: null,
+                    new PlacementLimits(),
                     _controller.NextId
                 ).Decide([topic])
             )

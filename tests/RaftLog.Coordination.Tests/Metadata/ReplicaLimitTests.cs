@@ -56,7 +56,7 @@ public sealed class ReplicaLimitTests
     {
         var controller = new Controller(1);
         controller.Create("t", 10, 1);
-        var machine = new MetadataMachine(controller.Lookup) { ReplicasPerBrokerMax = max };
+        var machine = new MetadataMachine(controller.Lookup) { Limits = new() { ReplicasPerBrokerMax = max } };
         machine.ResetTo(controller.Image);
         return machine;
     }

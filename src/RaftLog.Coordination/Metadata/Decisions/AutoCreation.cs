@@ -12,7 +12,7 @@ internal static class AutoCreation
         ConfigLookup lookup,
         ImmutableArray<NewTopic> topics,
         int seedBrokers,
-        ReplicaLimit limit
+        BrokerCapacity capacity
     )
     {
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
@@ -21,7 +21,7 @@ internal static class AutoCreation
         var after = image;
         foreach (var topic in topics.DistinctBy(static topic => topic.Name, StringComparer.Ordinal))
         {
-            var result = CreateOne(after, lookup, topic, seedBrokers, limit, enabled);
+            var result = CreateOne(after, lookup, topic, seedBrokers, capacity, enabled);
             after = MetadataReplay.Apply(after, result.Records);
             records.AddRange(result.Records);
             results.Add(result.Result);
@@ -46,7 +46,7 @@ internal static class AutoCreation
         ConfigLookup lookup,
         NewTopic topic,
         int seedBrokers,
-        ReplicaLimit limit,
+        BrokerCapacity capacity,
         bool enabled
     )
     {
@@ -68,7 +68,7 @@ internal static class AutoCreation
         if (TopicNames.IsInternal(topic.Name))
             return DecideInternal(image, lookup, topic.Name, topic.Id, seedBrokers);
         var plain = new NewTopic { Name = topic.Name, Id = topic.Id };
-        var (records, results) = new TopicCreation(image, lookup, limit).Decide([plain], validateOnly: false);
+        var (records, results) = new TopicCreation(image, lookup, capacity).Decide([plain], validateOnly: false);
         return new(records, results[0]);
     }
 

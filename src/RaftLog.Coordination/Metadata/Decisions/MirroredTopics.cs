@@ -8,18 +8,18 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 /// <param name="image">The metadata.</param>
 /// <param name="lookup">The controller's configs.</param>
 /// <param name="mirror">The mirror, which need not be in the metadata yet.</param>
-/// <param name="replicasPerBrokerMax">See <see cref="MetadataMachine.ReplicasPerBrokerMax"/>.</param>
+/// <param name="limits">The limits for new partitions.</param>
 /// <param name="newId">Generates topic ids.</param>
 public sealed class MirroredTopics(
     MetadataImage image,
     ConfigLookup lookup,
     MirrorImage mirror,
-    int? replicasPerBrokerMax,
+    PlacementLimits limits,
     Func<Guid> newId
 )
 {
     private readonly MirroredConfigs _configs = new(image, lookup);
-    private readonly ReplicaLimit _limit = new(image, replicasPerBrokerMax);
+    private readonly BrokerCapacity _capacity = new(image, limits);
     private readonly List<MetadataRecord> _records = [];
     private MetadataImage _image = image;
 
@@ -61,7 +61,7 @@ public sealed class MirroredTopics(
             ReplicationFactor = mirror.ReplicationFactor,
             Configs = [.. configs.Select(static config => KeyValuePair.Create(config.Name, config.Value))],
         };
-        var (records, results) = new TopicCreation(_image, lookup, _limit).Decide([topic], validateOnly: false);
+        var (records, results) = new TopicCreation(_image, lookup, _capacity).Decide([topic], validateOnly: false);
         if (results[0].Error != ErrorCode.None)
             return new(source.Name) { Error = results[0].Message };
         Append([.. records, new SetTopicMirrorRecord(topic.Id, new TopicMirror(mirror.Source, source.Id))]);
@@ -79,7 +79,7 @@ public sealed class MirroredTopics(
             _image,
             [new NewPartitionsSpec { Topic = topic.Name, Count = source.Partitions }],
             validateOnly: false,
-            _limit,
+            _capacity,
             followsSource: true
         );
         Append(records);

@@ -11,7 +11,7 @@ internal static class PartitionAddition
         MetadataImage image,
         ImmutableArray<NewPartitionsSpec> topics,
         bool validateOnly,
-        ReplicaLimit limit,
+        BrokerCapacity capacity,
         TopicMutationCheck? mutationCheck = null,
         bool followsSource = false
     )
@@ -35,12 +35,12 @@ internal static class PartitionAddition
                         ErrorCode.PolicyViolation,
                         MetadataErrorMessages.FollowsSource(topic, "partition count")
                     )
-                : Check(image, growth, ref added, out var record) ?? Grow(record!);
+                : Check(image, growth, capacity, ref added, out var record) ?? Grow(record!);
             results.Add(result);
 
             CreatePartitionsResult Grow(AddPartitionsRecord record)
             {
-                if (limit.TryAdd(record.Partitions) is { } tooMany)
+                if (capacity.TryAdd(record.Partitions) is { } tooMany)
                     return Reject(growth, ErrorCode.PolicyViolation, tooMany);
                 if (mutationCheck?.Invoke(growth.Topic, record.Partitions.Length) is var (error, text))
                     return Reject(growth, error, text);
@@ -63,6 +63,7 @@ internal static class PartitionAddition
     private static CreatePartitionsResult? Check(
         MetadataImage image,
         NewPartitionsSpec growth,
+        BrokerCapacity capacity,
         ref long added,
         out AddPartitionsRecord? record
     )
@@ -103,7 +104,7 @@ internal static class PartitionAddition
 
         return growth.Assignments is { } assignments
             ? PlaceAsGiven(image, topic, growth, assignments, count, out record)
-            : Place(image, topic, growth, count, out record);
+            : Place(image, topic, growth, count, capacity, out record);
     }
 
     private static CreatePartitionsResult? Place(
@@ -111,6 +112,7 @@ internal static class PartitionAddition
         TopicImage topic,
         NewPartitionsSpec growth,
         int count,
+        BrokerCapacity capacity,
         out AddPartitionsRecord? record
     )
     {
@@ -122,7 +124,11 @@ internal static class PartitionAddition
         }
 
         var first = topic.Partitions.Length;
-        record = new(topic.Id, first, ReplicaPlacement.Place(image, topic.Id, first, count, factor));
+        record = new(
+            topic.Id,
+            first,
+            ReplicaPlacement.Place(image, topic.Id, first, count, factor, capacity.IsShortOfSpace)
+        );
         return null;
     }
 

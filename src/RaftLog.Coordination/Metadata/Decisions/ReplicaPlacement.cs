@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
@@ -7,7 +8,8 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 /// Brokers are put in a list that alternates between racks. The preferred leader of partition p is at index (start +
 /// p). Followers are taken from the brokers after the leader. Their distance from the leader grows on each pass through
 /// the list, so that a failed broker's load spreads over all other brokers. The rule of <see cref="RackMap"/> comes
-/// first. Fenced brokers get replicas only if there are too few live brokers, and are never preferred leaders.
+/// first. Brokers that are short of disk space, and after them fenced brokers, get replicas only if there are too few
+/// other brokers, and are then no preferred leaders.
 /// </remarks>
 internal static class ReplicaPlacement
 {
@@ -45,19 +47,21 @@ internal static class ReplicaPlacement
         Guid topicId,
         int firstPartition,
         int count,
-        short replicationFactor
+        short replicationFactor,
+        Func<NodeId, bool>? isShortOfSpace = null
     )
     {
-        var live = InterleaveByRack(image.Brokers.Values.Where(static broker => !broker.IsFenced));
-        var ordered =
-            live.Count >= replicationFactor
-                ? live
-                : [.. live, .. InterleaveByRack(image.Brokers.Values.Where(static broker => broker.IsFenced))];
+        var tiers = image
+            .Brokers.Values.GroupBy(broker => (broker.IsFenced, isShortOfSpace?.Invoke(broker.Id) == true))
+            .OrderBy(static tier => tier.Key);
+        List<(int Broker, int Tier)> ordered = [];
+        foreach (var (rank, tier) in tiers.Index().TakeWhile(_ => ordered.Count < replicationFactor))
+            ordered.AddRange(InterleaveByRack(tier).Select(broker => (broker.Id.Value, rank)));
         var (start, racks) = (StartOf(topicId), RackMap.Of(image));
         var partitions = ImmutableArray.CreateBuilder<ImmutableArray<ReplicaIdentity>>(count);
         for (var i = 0; i < count; i++)
         {
-            var brokers = PlaceOne(racks, ordered, live.Count, (long)start + firstPartition + i, replicationFactor);
+            var brokers = PlaceOne(racks, ordered, (long)start + firstPartition + i, replicationFactor);
             partitions.Add([.. brokers.Select(id => image.Brokers[id].Identity)]);
         }
 
@@ -136,22 +140,24 @@ internal static class ReplicaPlacement
 
     private static List<int> PlaceOne(
         RackMap racks,
-        List<BrokerImage> ordered,
-        int liveCount,
+        List<(int Broker, int Tier)> ordered,
         long position,
         short replicationFactor
     )
     {
-        var (leader, others) = ((int)(position % liveCount), ordered.Count - 1);
+        var leaders = ordered.Count(static each => each.Tier == 0);
+        var (leader, others) = ((int)(position % leaders), ordered.Count - 1);
         var followers = Enumerable
             .Range(0, others)
-            .Select(step => ordered[(leader + 1 + (int)(((position / liveCount) + step) % others)) % ordered.Count])
-            .ToLookup(static broker => broker.IsFenced, static broker => broker.Id.Value);
-        List<int> chosen = [ordered[leader].Id.Value];
+            .Select(step => ordered[(leader + 1 + (int)(((position / leaders) + step) % others)) % ordered.Count])
+            .GroupBy(static each => each.Tier, static each => each.Broker)
+            .OrderBy(static tier => tier.Key)
+            .ToList();
+        List<int> chosen = [ordered[leader].Broker];
 
         // A broker is left: CheckReplicationFactor has ensured that there are at least as many brokers as replicas.
         while (chosen.Count < replicationFactor)
-            chosen.Add(racks.Pick(chosen, followers[false]) ?? racks.Pick(chosen, followers[true])!.Value);
+            chosen.Add(followers.Select(tier => racks.Pick(chosen, tier)).OfType<int>().First());
         return chosen;
     }
 }

@@ -150,7 +150,7 @@ public static class RestoreDecisions
         var kept = order
             .Defaults.Where(each => own.TryGetValue(each.Key, out var value) && value != each.Value)
             .ToImmutableSortedDictionary(StringComparer.Ordinal);
-        var limit = new ReplicaLimit(image, machine.ReplicasPerBrokerMax);
+        var capacity = new BrokerCapacity(image, machine.Limits);
         foreach (var topic in order.Topics)
         {
             var wanted = topic with
@@ -158,7 +158,7 @@ public static class RestoreDecisions
                 ReplicationFactor = (short)Math.Min(topic.ReplicationFactor, image.Brokers.Count),
                 Configs = TopicNames.IsInternal(topic.Name) ? topic.Configs : [.. WithDefaults(topic.Configs, kept)],
             };
-            var (created, results) = new TopicCreation(image, lookup, limit).Decide([wanted], validateOnly: false);
+            var (created, results) = new TopicCreation(image, lookup, capacity).Decide([wanted], validateOnly: false);
             if (results[0] is { Error: not ErrorCode.None } failed)
             {
                 var origin = kept.IsEmpty

@@ -13,7 +13,7 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 internal sealed class TopicCreation(
     MetadataImage image,
     ConfigLookup lookup,
-    ReplicaLimit? limit = null,
+    BrokerCapacity? capacity = null,
     TopicMutationCheck? mutationCheck = null
 )
 {
@@ -123,7 +123,7 @@ internal sealed class TopicCreation(
             return Failed(topic, ErrorCode.InvalidConfig, levelError);
         if (Place(topic, out var partitions) is { } placementError)
             return placementError;
-        if (limit?.TryAdd(partitions) is { } tooMany)
+        if (capacity?.TryAdd(partitions) is { } tooMany)
             return Failed(topic, ErrorCode.PolicyViolation, tooMany);
         return mutationCheck?.Invoke(topic.Name, partitions.Length) is var (error, text)
             ? Failed(topic, error, text)
@@ -172,7 +172,7 @@ internal sealed class TopicCreation(
             return Failed(topic, ErrorCode.InvalidReplicationFactor, reason);
         }
 
-        partitions = ReplicaPlacement.Place(_image, topic.Id, 0, count, factor);
+        partitions = ReplicaPlacement.Place(_image, topic.Id, 0, count, factor, capacity?.IsShortOfSpace);
         return null;
     }
 

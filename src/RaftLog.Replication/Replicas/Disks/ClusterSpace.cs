@@ -6,7 +6,7 @@ namespace RaftLog.Replication.Replicas.Disks;
 
 /// <summary>
 /// The free disk space of this broker and of the live brokers, from their heartbeats (ADR 0042). Admission,
-/// replication, retention, health and the planners all read it. Thread-safe.
+/// replication, retention, placement and the restart check all read it. Thread-safe.
 /// </summary>
 public sealed class ClusterSpace
 {
@@ -30,26 +30,17 @@ public sealed class ClusterSpace
     /// <summary>True if the broker is alive, and has reported a full disk.</summary>
     public bool IsFull(NodeId broker) => _levels.GetValueOrDefault(broker) == SpaceLevel.Full;
 
-    /// <summary>Returns the bytes that new replicas may take on a broker; null if unknown.</summary>
-    public long? RoomOf(NodeId broker)
-    {
-        lock (_gate)
-            return _reports.TryGetValue(broker, out var report) && report.RoomBytes < long.MaxValue
-                ? report.RoomBytes
-                : null;
-    }
-
     /// <summary>Stores a broker's report. Null removes it, for a broker that is down or reports nothing.</summary>
     internal void Record(NodeId broker, SpaceReport? report)
     {
         bool hasFullChanged;
         lock (_gate)
         {
-            SpaceReport? before = _reports.Remove(broker, out var known) ? known : null;
+            if (report == (_reports.TryGetValue(broker, out var known) ? known : null))
+                return;
+            _reports.Remove(broker);
             if (report is { } current)
                 _reports[broker] = current;
-            if (before?.Level == report?.Level && before?.InFlightBytesMax == report?.InFlightBytesMax)
-                return;
             hasFullChanged = IsFull(broker) != (report?.Level == SpaceLevel.Full);
             _levels = _reports
                 .Where(static each => each.Value.Level != SpaceLevel.Sufficient)

@@ -1,13 +1,14 @@
 using System.Collections.Immutable;
+using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
 
-/// <summary>
-/// Rejects a request's new partitions if they would give a broker more replicas than it has memory for.
-/// </summary>
-internal sealed class ReplicaLimit(MetadataImage image, int? replicasPerBrokerMax)
+/// <summary>Applies the <see cref="PlacementLimits"/> to one request's new partitions.</summary>
+internal sealed class BrokerCapacity(MetadataImage image, PlacementLimits limits)
 {
     private Dictionary<int, int>? _replicasByBroker;
+
+    public Func<NodeId, bool> IsShortOfSpace => limits.IsShortOfSpace;
 
     /// <summary>
     /// Adds the partitions' replicas to the per-broker counts, unless a broker would exceed the limit.
@@ -15,7 +16,7 @@ internal sealed class ReplicaLimit(MetadataImage image, int? replicasPerBrokerMa
     /// <returns>The error message; null if every broker stays within the limit.</returns>
     public string? TryAdd(ImmutableArray<ImmutableArray<ReplicaIdentity>> partitions)
     {
-        if (replicasPerBrokerMax is not { } max)
+        if (limits.ReplicasPerBrokerMax is not { } max)
             return null;
         _replicasByBroker ??= Count(
             image
