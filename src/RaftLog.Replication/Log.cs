@@ -32,6 +32,22 @@ internal static partial class Log
     )]
     internal static partial void DiskFull(ILogger logger, string replica);
 
+    [LoggerMessage(2026, LogLevel.Information, "Deleting offsets {From} to {Last} of {Partition}: {Reason}")]
+    internal static partial void DeletingRecords(
+        ILogger logger,
+        Offset from,
+        Offset last,
+        TopicPartition partition,
+        string reason
+    );
+
+    [LoggerMessage(
+        2027,
+        LogLevel.Information,
+        "Truncated offsets {From} to {Last} of {Replica} on this broker: the leader of term {Term} does not have them. Records that were acknowledged with acks=1 may be among them"
+    )]
+    internal static partial void RecordsTruncated(ILogger logger, Offset from, Offset last, string replica, Term term);
+
     [LoggerMessage(
         2025,
         LogLevel.Warning,

@@ -86,7 +86,8 @@ public sealed class Partition : IReplicaListener
             settings.Raft.MaxUncommittedBytes
         );
         _produces = CreateProduceQueue(admission, settings.Raft);
-        Mirror = new(published, node, log, pump, commands, replica, state, admission, shared.Payloads);
+        _trims = new(published, log, pump, commands, replica.TrimNotices, state, shared.Logger);
+        Mirror = new(published, node, log, pump, commands, _trims, replica, state, admission, shared.Payloads);
 
         var aborted = new AbortedScan(published, log.Store);
         _reader = new(published, log, state, aborted, replica.Corruption, shared.Logger);
@@ -97,7 +98,6 @@ public sealed class Partition : IReplicaListener
 
         Compaction = CreateCompaction(aborted);
 
-        _trims = new(published, log, pump, commands, replica.TrimNotices, state);
         var tiered = new TieredLog(
             log,
             commands,
@@ -114,7 +114,7 @@ public sealed class Partition : IReplicaListener
 
         var shareReader = new ShareLogReader(published, _reader, Tiering, services.Shares);
         Shares = new(published, log, pump, commands, replica.Reads, state.Shares.Table, shareReader, services.Shares);
-        _retention = new(published, node, log, state, Shares, services.Clock, shared.Logger);
+        _retention = new(published, node, log, state, _trims, Shares, services.Clock, shared.Logger);
         Publish();
     }
 
@@ -314,7 +314,8 @@ public sealed class Partition : IReplicaListener
     public void Unwatch(IPartitionWatcher watcher) => _watchers.Remove(watcher);
 
     /// <inheritdoc cref="ILogTrimmer.TrimAsync"/>
-    public Task<TrimOutcome> TrimAsync(Offset before) => _trims.TrimAsync(before);
+    public Task<TrimOutcome> TrimAsync(Offset before, string reason = "DeleteRecords") =>
+        _trims.TrimAsync(before, reason);
 
     /// <summary>
     /// Returns a leader-confirmed high watermark that covers every write acknowledged before this call, or null if

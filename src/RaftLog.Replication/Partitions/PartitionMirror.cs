@@ -5,7 +5,6 @@ using RaftLog.Replication.Mirroring;
 using RaftLog.Replication.Producers;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
-using RaftLog.Replication.State;
 using RaftLog.Replication.Transactions;
 using RaftLog.Replication.Writing;
 
@@ -26,6 +25,7 @@ public sealed class PartitionMirror
     private readonly ReplicatedLog _log;
     private readonly ReplicaPump _pump;
     private readonly ReplicatedCommands _commands;
+    private readonly PartitionTrims _trims;
     private readonly ILogAppender _appender;
     private readonly PartitionState _state;
     private readonly ProduceAdmission _admission;
@@ -37,6 +37,7 @@ public sealed class PartitionMirror
         ReplicatedLog log,
         ReplicaPump pump,
         ReplicatedCommands commands,
+        PartitionTrims trims,
         ILogAppender appender,
         PartitionState state,
         ProduceAdmission admission,
@@ -44,7 +45,7 @@ public sealed class PartitionMirror
     )
     {
         (_partition, _node, _log, _pump, _commands) = (partition, node, log, pump, commands);
-        (_appender, _state, _admission, _payloads) = (appender, state, admission, payloads);
+        (_trims, _appender, _state, _admission, _payloads) = (trims, appender, state, admission, payloads);
     }
 
     /// <summary>The state, including uncommitted commands.</summary>
@@ -217,7 +218,8 @@ public sealed class PartitionMirror
         || _appender.Propose(EntryKind.Gap, offset - End, _log.NowMs, payload: null, out _) == ProposeResult.Accepted;
 
     private bool TryTrim(Offset start) =>
-        start <= _state.PendingLogStartOffset || TryPropose(TrimCommand.ToBytes(start));
+        start <= _state.PendingLogStartOffset
+        || (_commands.AcceptsCommands && TryPropose(_trims.Begin(start, "the mirror's source has deleted them")));
 
     private bool TrySet(MirrorState state) => TryPropose(_state.Mirror.CommandFor(state));
 

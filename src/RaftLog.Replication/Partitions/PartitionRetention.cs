@@ -22,6 +22,7 @@ internal sealed class PartitionRetention(
     RaftNode node,
     ReplicatedLog log,
     PartitionState state,
+    PartitionTrims trims,
     PartitionShares shares,
     ClockGuard clock,
     ILogger logger
@@ -38,8 +39,20 @@ internal sealed class PartitionRetention(
         // A mirror's log start offset follows its source's.
         if (!settings.DeletesOldSegments || state.Mirror.IsReadOnly(settings.IsMirrored, _log.EndOffset))
             return null;
-        var newStart = state.FirstReadable(_log.FirstOffset);
-        if (newStart < _log.FirstOffset)
+        var newStart = shares.LimitRetention(ExpiredEnd(settings, nowMs), settings);
+        if (newStart <= Offset.Max(partition.Status.LogStartOffset, state.PendingLogStartOffset))
+            return null;
+        var reason =
+            ExpiredEnd(settings with { RetentionBytes = -1 }, nowMs) >= newStart
+                ? $"they are older than retention.ms={settings.RetentionMs}"
+                : $"the partition exceeds retention.bytes={settings.RetentionBytes}";
+        return trims.Begin(newStart, reason);
+    }
+
+    private Offset ExpiredEnd(PartitionSettings settings, long nowMs)
+    {
+        var end = state.FirstReadable(_log.FirstOffset);
+        if (end < _log.FirstOffset)
         {
             var evicted = new TieredRetention(
                 state.Remote.Catalog,
@@ -47,21 +60,11 @@ internal sealed class PartitionRetention(
                 _log.EndOffset,
                 clock.IfTrusted(nowMs)
             );
-            newStart = evicted.LogStart(
-                settings.RetentionMs,
-                settings.RetentionBytes,
-                newStart,
-                AcknowledgementBytesFrom
-            );
+            end = evicted.LogStart(settings.RetentionMs, settings.RetentionBytes, end, CommandBytesFrom);
         }
 
         // Segments expire only after all evicted records.
-        if (newStart >= _log.FirstOffset)
-            newStart = Offset.Max(newStart, RetentionStart(settings, nowMs));
-        newStart = shares.LimitRetention(newStart, settings);
-        return newStart > Offset.Max(partition.Status.LogStartOffset, state.PendingLogStartOffset)
-            ? TrimCommand.ToBytes(newStart)
-            : null;
+        return end >= _log.FirstOffset ? Offset.Max(end, RetentionStart(settings, nowMs)) : end;
     }
 
     private Offset RetentionStart(PartitionSettings settings, long nowMs)
@@ -89,8 +92,7 @@ internal sealed class PartitionRetention(
             var exceedsSize =
                 !isActive
                 && settings.RetentionBytes >= 0
-                && Math.Max(0, laterBytes - AcknowledgementBytesFrom(segments[i + 1].FirstIndex))
-                    >= settings.RetentionBytes;
+                && Math.Max(0, laterBytes - CommandBytesFrom(segments[i + 1].FirstIndex)) >= settings.RetentionBytes;
 
             // A segment without records was started by a trim and does not block retention.
             if (!isTooOld && !exceedsSize && end > segment.BaseOffset)
@@ -118,16 +120,16 @@ internal sealed class PartitionRetention(
         Log.RecordsOfTheFuture(logger, partition.Name, segment.BaseOffset, segment.NewestTimeMs);
     }
 
-    /// <summary>Returns the size of the share commands at and after an index, unless compaction dropped them.</summary>
-    private long AcknowledgementBytesFrom(LogIndex index)
+    /// <summary>Returns the size of the commands at and after an index, unless compaction dropped them.</summary>
+    private long CommandBytesFrom(LogIndex index)
     {
-        if (partition.Settings.Compaction is not null && state.Shares.IsUsed)
+        if (partition.Settings.Compaction is not null)
         {
             var segments = _log.SegmentBoundaries;
             var firstDirty = Array.FindLastIndex(segments, static segment => segment.IsRewritten) + 1;
             index = LogIndex.Max(index, segments[Math.Min(firstDirty, segments.Length - 1)].FirstIndex);
         }
 
-        return state.Shares.Acknowledgements.BytesFrom(index);
+        return state.CommandSizes.BytesFrom(index);
     }
 }

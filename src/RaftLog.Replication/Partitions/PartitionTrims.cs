@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
@@ -17,7 +18,8 @@ internal sealed class PartitionTrims(
     ReplicaPump pump,
     ReplicatedCommands commands,
     TrimNotices notices,
-    PartitionState state
+    PartitionState state,
+    ILogger logger
 ) : ILogTrimmer
 {
     private readonly PartitionLog _log = log.Store;
@@ -36,7 +38,7 @@ internal sealed class PartitionTrims(
     /// <summary>True while a trim is appended but not committed.</summary>
     internal bool IsInProgress => state.PendingLogStartOffset > state.LogStartOffset;
 
-    public Task<TrimOutcome> TrimAsync(Offset before)
+    public Task<TrimOutcome> TrimAsync(Offset before, string reason)
     {
         var isOutOfRange = false;
         return commands.SubmitAsync(
@@ -49,7 +51,7 @@ internal sealed class PartitionTrims(
         {
             var target = before.Value == -1 ? log.HighWatermark : before;
             isOutOfRange = target > log.HighWatermark || target.Value < 0;
-            return isOutOfRange || target <= partition.Status.LogStartOffset ? null : TrimCommand.ToBytes(target);
+            return isOutOfRange || target <= partition.Status.LogStartOffset ? null : Begin(target, reason);
         }
 
         ReadStatus StatusOf(CommandOutcome outcome) =>
@@ -61,6 +63,17 @@ internal sealed class PartitionTrims(
                 CommandOutcome.Closed => ReadStatus.Closed,
                 _ => throw new InvariantBrokenException($"Unknown outcome {outcome}."),
             };
+    }
+
+    /// <summary>
+    /// Logs a deletion of records, and returns the command to append for it. Every trim is created here.
+    /// </summary>
+    internal byte[] Begin(Offset logStart, string reason)
+    {
+        var from = Offset.Max(partition.Status.LogStartOffset, state.PendingLogStartOffset);
+        if (from < logStart)
+            Log.DeletingRecords(logger, from, logStart - 1, partition.Name, reason);
+        return TrimCommand.ToBytes(logStart);
     }
 
     internal void Ticked() => notices.Ticked(state.LogStartOffset, state.PendingLogStartOffset);

@@ -477,7 +477,10 @@ internal sealed partial class RaftReplica : ILogAppender, IRepairActions, ILogOb
         Invariant.Check(from > Log.CommitIndex);
         if (from == new LogIndex(1))
             _hardState.ExpectNoLog();
+        var end = Store.EndOffset;
         Log.Truncate(from, replacements, Compaction.End);
+        if (Store.EndOffset < end)
+            Replication.Log.RecordsTruncated(_services.Logger, Store.EndOffset, end - 1, Log.Name, Node.Term);
     }
 
     private void RoleChanged()

@@ -10,9 +10,10 @@ internal interface ILogTrimmer
     Offset VerifiedEnd { get; set; }
 
     /// <summary>
-    /// Advances the log start offset to <paramref name="before"/>; -1 means the high watermark (KP-37).
+    /// Advances the log start offset to <paramref name="before"/>; -1 means the high watermark (KP-37). Logs the
+    /// deletion with <paramref name="reason"/>.
     /// </summary>
-    Task<TrimOutcome> TrimAsync(Offset before);
+    Task<TrimOutcome> TrimAsync(Offset before, string reason);
 
     /// <summary>Schedules the deletion of the segments that are trimmed, or evicted and verified.</summary>
     void PostDropSegments();

@@ -163,7 +163,12 @@ internal sealed class UploadCycle
         if (catalog.Rows.IsEmpty)
             return;
         var isLocal = catalog.LocalStart <= _leader.LogStart;
-        if (isDeleted && !isLocal && (await _leader.Trims.TrimAsync(catalog.LocalStart)).Status != ReadStatus.Ok)
+        const string Reason = "tiered storage was disabled, and they are only in the object store";
+        if (
+            isDeleted
+            && !isLocal
+            && (await _leader.Trims.TrimAsync(catalog.LocalStart, Reason)).Status != ReadStatus.Ok
+        )
             throw new UploadBlockedException("The log start offset could not be advanced past the evicted records.");
 
         // If an earlier leader had lost its oldest segments, the objects start too late. Upload everything again.

@@ -121,7 +121,9 @@ internal sealed class DeleteRecordsHandler(
         try
         {
             // partition is not null: its lookup returned no error.
-            var outcome = await partition!.TrimAsync(before).WaitAsync(timeout, time);
+            var outcome = await partition!
+                .TrimAsync(before, $"DeleteRecords, requested by {TopicChangeLogger.NameOf(context)}")
+                .WaitAsync(timeout, time);
             error = ErrorOf(outcome.Status);
             return Row(
                 requested.PartitionIndex,
