@@ -127,6 +127,9 @@ public static class ClusterFeatures
     /// <summary>The first format level whose delivery state records why a delivery failed (ADR 0034).</summary>
     public const int DeliveryFailuresLevel = 7;
 
+    /// <summary>The first format level whose snapshots hold the sizes of a partition's commands.</summary>
+    public const int CommandSizesLevel = 7;
+
     /// <summary>
     /// The first format level at which every broker parses Protobuf's edition 2026 and feature files.
     /// </summary>

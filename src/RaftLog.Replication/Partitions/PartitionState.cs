@@ -28,11 +28,22 @@ internal sealed class PartitionState : IPartitionState
     /// </summary>
     private readonly IStateSection[] _sections;
 
-    internal PartitionState(ProducerLimits producerLimits)
+    internal PartitionState(ProducerLimits producerLimits, Func<bool>? storesCommandSizes = null)
     {
+        CommandSizes = new(storesCommandSizes ?? (static () => false));
         Producers = new ProducerTable(producerLimits);
         Transactions = new PartitionTransactions(Producers, producerLimits.AbortedMax);
-        _sections = [_logStart, new ProducerSection(Producers), Remote, Transactions, Shares, Compaction, Mirror];
+        _sections =
+        [
+            _logStart,
+            new ProducerSection(Producers),
+            Remote,
+            Transactions,
+            Shares,
+            CommandSizes,
+            Compaction,
+            Mirror,
+        ];
     }
 
     internal IReadOnlyList<IStateSection> Sections => _sections;
@@ -47,6 +58,8 @@ internal sealed class PartitionState : IPartitionState
     internal CompactionOrders Compaction { get; } = new();
 
     internal ShareSection Shares { get; } = new();
+
+    internal CommandSizes CommandSizes { get; }
 
     internal MirrorSection Mirror { get; } = new();
 

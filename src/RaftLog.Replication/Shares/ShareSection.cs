@@ -1,24 +1,19 @@
 using System.Buffers;
 using RaftLog.Primitives;
 using RaftLog.Replication.State;
-using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Shares;
 
-/// <summary>
-/// The share groups' part of the replicated state: their delivery state, and the size of their commands.
-/// </summary>
+/// <summary>The share groups' delivery state, as a part of the replicated state.</summary>
 internal sealed class ShareSection : IStateSection
 {
     /// <summary>Holds a <see cref="ShareCommand"/> with the whole delivery state.</summary>
     internal const byte DeliveriesTag = 4;
 
-    private const byte AcknowledgementsTag = 6;
-
     private static readonly SectionRules OwnRules = new()
     {
         CommandType = ShareCommand.Type,
-        Tags = [DeliveriesTag, AcknowledgementsTag],
+        Tags = [DeliveriesTag],
         CompactionRemovesCommands = true,
         IsBackedUp = true,
     };
@@ -27,11 +22,9 @@ internal sealed class ShareSection : IStateSection
 
     public bool IsUsed => Table.IsUsed;
 
-    public long SnapshotBytes => Table.SnapshotBytes + Acknowledgements.SnapshotBytes;
+    public long SnapshotBytes => Table.SnapshotBytes;
 
     internal ShareTable Table { get; } = new();
-
-    internal AcknowledgementSizes Acknowledgements { get; } = new();
 
     public void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
@@ -39,42 +32,17 @@ internal sealed class ShareSection : IStateSection
         // snapshot before them already covers them.
         if (entry.Kind == EntryKind.NoOp)
             Table.LimitTo(entry.BaseOffset);
-        if (entry.Kind != EntryKind.Command)
-            return;
-        if (payload is [TrimCommand.Type, ..])
-            Acknowledgements.Trim(TrimCommand.Read(payload));
-        else if (payload is [ShareCommand.Type, ..])
+        if (entry.Kind == EntryKind.Command && payload is [ShareCommand.Type, ..])
             Table.Replay(payload);
-
-        // Version 2 proves that every replica can read a snapshot with the sizes.
-        if (payload is [ShareCommand.Type, ShareCommand.Version2, ..])
-            Acknowledgements.Add(entry.Index, entry.BaseOffset, PartitionLog.EntryHeaderBytes + payload.Length);
     }
 
     public void Committed(LogIndex index) { }
 
     public byte[]? ToCheckpoint() => IsUsed ? Table.ToCheckpoint() : null;
 
-    public void WriteSnapshot(IBufferWriter<byte> output)
-    {
-        output.WritePart(DeliveriesTag, Table.ToCheckpoint());
-        if (Acknowledgements.SnapshotBytes == 0)
-            return;
-        output.BeginPart(AcknowledgementsTag, Acknowledgements.SnapshotBytes);
-        Acknowledgements.WriteTo(output);
-    }
+    public void WriteSnapshot(IBufferWriter<byte> output) => output.WritePart(DeliveriesTag, Table.ToCheckpoint());
 
-    public void Clear()
-    {
-        Table.Clear();
-        Acknowledgements.Clear();
-    }
+    public void Clear() => Table.Clear();
 
-    public void Restore(LogIndex lastIndex, byte tag, ReadOnlySpan<byte> part)
-    {
-        if (tag == DeliveriesTag)
-            Table.Replay(part);
-        else
-            Acknowledgements.Restore(part);
-    }
+    public void Restore(LogIndex lastIndex, byte tag, ReadOnlySpan<byte> part) => Table.Replay(part);
 }

@@ -399,6 +399,8 @@ internal sealed class ClusterMember : IAsyncDisposable
     {
         _applier.Deleted += _reports.Deleted;
         _applier.Applying += image => _node.Wal.IsEnabled = image.FormatLevel >= ClusterFeatures.WalLevel;
+        _applier.Applying += image =>
+            _node.Host.StoresCommandSizes = image.FormatLevel >= ClusterFeatures.CommandSizesLevel;
         _applier.Applying += image => _node.Host.SetBrokerInMaintenance(image.BrokerInMaintenance());
         if (_node.Peers is { } peers)
             _applier.Applying += peers.ApplyMetadata;

@@ -273,7 +273,7 @@ public sealed class SharePartitionTests
     [Fact]
     public void Acknowledgement_sizes_are_bounded_and_never_too_low()
     {
-        var sizes = new AcknowledgementSizes();
+        var sizes = new Partitions.CommandSizes(static () => true);
         for (var i = 0; i < 100_000; i++)
             sizes.Add(new LogIndex(i), new Offset(i), 100);
 

@@ -97,6 +97,27 @@ public class TieredPartitionTests
         Assert.EndsWith(".manifest", Assert.Single(broker.Store.Objects.Keys), StringComparison.Ordinal);
     }
 
+    /// <summary>
+    /// Each of the 30 records is uploaded and evicted alone, so the catalogs are larger than the records.
+    /// </summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Catalogs_count_towards_retention_bytes_only_at_an_old_format_level(bool isCurrentLevel)
+    {
+        using var broker = new TieredBroker();
+        broker.Broker.Host.StoresCommandSizes = isCurrentLevel;
+        broker.Open(TieredBroker.Evicting with { RetentionBytes = 16_000 });
+
+        for (var i = 0; i < 30; i++)
+        {
+            broker.Produce(1);
+            broker.Pass(6);
+        }
+
+        Assert.Equal(isCurrentLevel, broker.Partition.Status.LogStartOffset == Offset.Zero);
+    }
+
     [Fact]
     public void Timestamp_searches_find_evicted_records_and_ignore_trimmed_ones()
     {
