@@ -1,3 +1,5 @@
+using RaftLog.Configs;
+
 namespace RaftLog.Server.Configuration;
 
 /// <summary>A section of Kafka's config names with their values, such as <c>topicDefaults</c>.</summary>
@@ -93,9 +95,25 @@ internal sealed class KafkaConfigsKey(
             return rules.ProblemWith(config, value);
         if (SectionOf(config, rules) is { } other)
             return $"is not a {kind}; it belongs under '{other}'";
+        if (TopicFormOf(config, value) is { } replacement)
+            return $"is Kafka's name for a topic default; write '{replacement}' under 'topicDefaults'";
         return $"unknown {kind}"
             + (Suggestion.For(config, namesOf(rules)) is { } near ? $"; did you mean '{near}'?" : "");
     }
+
+    /// <summary>
+    /// Translates one of Kafka's broker configs, such as <c>log.retention.hours</c>; null for others.
+    /// </summary>
+    private static string? TopicFormOf(string config, string value) =>
+        (
+            from definition in TopicConfigs.Registry.Definitions
+            from synonym in definition.Synonyms
+            where synonym.BrokerName == config
+            let unit = synonym.Multiplier == 1 || value.StartsWith('-')
+                ? ""
+                : Units.FormatMilliseconds(synonym.Multiplier)[1..]
+            select $"{definition.Name}: {value}{unit}"
+        ).FirstOrDefault();
 
     /// <summary>Returns the section that a config belongs in, for the error about a misplaced config.</summary>
     private static string? SectionOf(string config, IKafkaConfigRules rules) =>

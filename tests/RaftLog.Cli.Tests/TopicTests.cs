@@ -103,7 +103,7 @@ public class TopicTests(LiveCluster live)
             ExitCode.UsageError,
             "may delete records"
         );
-        (await scene.RunAsync("topic config set orders max.message.bytes=2MiB retention.ms=soon --yes")).Fails(
+        (await scene.RunAsync("topic config set orders max.message.bytes=2MiB retention.ms=-5 --yes")).Fails(
             ExitCode.Failed,
             "INVALID_CONFIG"
         );

@@ -23,6 +23,6 @@ jq -r '.items[].name' "$work/configs" | sort -u >"$work/names"
     echo "$section:"
     { echo "$section:" && sed 's/.*/  &: 1/' "$work/names"; } >"$work/broker.yaml"
     "$broker" --config "$work/broker.yaml" 2>"$work/errors" || [ $? = 2 ]
-    sed -nE "s/.*: $section\.([^:]*): (unknown|is not a .* belongs under) .*/\1/p" "$work/errors" | sort | comm -23 "$work/names" - | sed 's/^/  - /'
+    sed -nE "s/.*: $section\.([^:]*): (unknown|is not a .* belongs under|is Kafka's name) .*/\1/p" "$work/errors" | sort | comm -23 "$work/names" - | sed 's/^/  - /'
   done
 } >"$target/kafka-configs.yaml"

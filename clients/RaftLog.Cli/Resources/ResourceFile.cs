@@ -143,7 +143,7 @@ internal sealed class ResourceFile
                                 .Items(each.Value, $"{path}.{each.Key}")
                                 .Select(item => _errors.Value(item.Node, item.Path, Values.NotEmpty))
                         )
-                        : _errors.Value(each.Value, $"{path}.{each.Key}", text => Units.WithoutUnit(each.Key, text))
+                        : _errors.Value(each.Value, $"{path}.{each.Key}", text => Units.ToKafkaValue(each.Key, text))
                             ?? ""
             );
 

@@ -11,7 +11,13 @@ internal sealed class PositionSpec
     internal const string Help =
         "start, end, @OFFSET, @0:42,1:17 (an offset for each partition), -N (N offsets before the end of each partition), -2h (two hours ago), or a timestamp such as 2026-01-31T10:00Z.";
 
-    private static readonly string[] TimeFormats = ["yyyy-MM-dd'T'HH:mmzzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
+    private static readonly string[] TimeFormats =
+    [
+        .. from separator in (string[])["'T'", " "]
+        from time in (string[])["HH:mm", "HH:mm:ss.FFFFFFF"]
+        from zone in (string[])["zzz", "zz"]
+        select $"yyyy-MM-dd{separator}{time}{zone}",
+    ];
 
     /// <summary>Maps a partition and its end offset to the requested offset.</summary>
     private readonly Func<int, long, long>? _offsetOf;
@@ -72,7 +78,10 @@ internal sealed class PositionSpec
             _ => TryParseTime(text, out var time) ? time : null,
         };
 
-    /// <summary>Parses ISO 8601 and requires a time zone. Confusing local time with UTC could lose records.</summary>
+    /// <summary>
+    /// Parses ISO 8601, also with the space of RFC 3339 and SQL. Requires a time zone, because confusing local time
+    /// with UTC could lose records.
+    /// </summary>
     internal static bool TryParseTime(string text, out DateTimeOffset time) =>
         DateTimeOffset.TryParseExact(
             text.EndsWith('Z') ? text[..^1] + "+00:00" : text,

@@ -12,7 +12,7 @@ internal static class TopicConfigs
     internal static KeyValuePair<string, string> Parse(string text)
     {
         var (name, value) = Values.ParsePair(text);
-        return new(name, Units.WithoutUnit(name, value));
+        return new(name, Units.ToKafkaValue(name, value));
     }
 
     /// <exception cref="CliException">A config is given twice.</exception>

@@ -58,6 +58,23 @@ internal static class Units
             : text;
     }
 
+    /// <summary>Like <see cref="WithoutUnit"/>, but rejects a size or duration that Kafka would reject.</summary>
+    /// <exception cref="FormatException">The message describes the accepted values.</exception>
+    public static string ToKafkaValue(string config, string text)
+    {
+        var value = WithoutUnit(config, text);
+        return long.TryParse(value, NumberStyles.Integer, CultureInfo.InvariantCulture, out _) ? value
+            : config.EndsWith(".ms", StringComparison.Ordinal)
+                ? throw new FormatException(
+                    $"a whole number of milliseconds, or a duration with a unit ({OfDurations}), such as 7d"
+                )
+            : config.EndsWith(".bytes", StringComparison.Ordinal)
+                ? throw new FormatException(
+                    $"a whole number of bytes, or a size with a unit ({OfSizes}), such as 10GiB"
+                )
+            : value;
+    }
+
     private static bool TryParse(string text, (string Name, long Factor)[] units, out long value)
     {
         value = 0;
@@ -77,6 +94,14 @@ internal static class Units
         var unit = text[digits..].TrimStart(' ');
         var factor = unit.Length == 0 ? 1 : units.FirstOrDefault(u => u.Name == unit).Factor;
         if (factor == 0 || number > long.MaxValue / (decimal)factor)
+            return false;
+
+        // There are no fractions of the smallest unit, so the point in 600.000 is a thousands separator.
+        if (
+            factor == 1
+            && text.IndexOf('.', StringComparison.Ordinal) is >= 1 and <= 3 and var point
+            && digits == point + 4
+        )
             return false;
 
         var exact = number * factor;

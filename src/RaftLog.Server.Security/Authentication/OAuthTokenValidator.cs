@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 using RaftLog.Server.Configuration;
+using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Security.Authentication;
 
@@ -101,7 +102,7 @@ internal sealed class OAuthTokenValidator : IDisposable
         if (_keys.Current.Count == 0)
             return Reject("the issuer's signing keys (JWKS) are not loaded yet");
         if (!result.IsValid)
-            return Reject(HasUnknownAlgorithm(token) ? AlgorithmProblem : ProblemOf(result.Exception));
+            return Reject(HasUnknownAlgorithm(token) ? AlgorithmProblem : ProblemOf(result.Exception, token));
         var read = (JsonWebToken)result.SecurityToken;
 
         // Reject any token with a "crit" header, because the broker supports no JWS extensions (RFC 7515 §4.1.11).
@@ -143,13 +144,16 @@ internal sealed class OAuthTokenValidator : IDisposable
             }
         );
 
-    private static string ProblemOf(Exception? exception) =>
+    /// <summary>Issuer and audience are validated after the signature, so the quoted claims are authentic.</summary>
+    private static string ProblemOf(Exception? exception, string token) =>
         exception switch
         {
             SecurityTokenExpiredException => "its token has expired",
             SecurityTokenNotYetValidException => "its token is not valid yet",
-            SecurityTokenInvalidIssuerException => "its token is from another issuer",
-            SecurityTokenInvalidAudienceException => "its token is for another audience",
+            SecurityTokenInvalidIssuerException =>
+                $"its token is from another issuer: '{LoggedId.Of(new JsonWebToken(token).Issuer)}' differs from oauth.issuer",
+            SecurityTokenInvalidAudienceException =>
+                $"its token is for another audience: '{LoggedId.Of(string.Join(", ", new JsonWebToken(token).Audiences))}' differs from oauth.audience (its issuer is '{LoggedId.Of(new JsonWebToken(token).Issuer)}')",
             SecurityTokenInvalidAlgorithmException => AlgorithmProblem,
             SecurityTokenInvalidSignatureException => "its token is not signed by a key of the issuer",
             _ => "its token is not valid",

@@ -105,6 +105,12 @@ public class ResourceFileTests(LiveCluster shared)
 
     [Theory]
     [InlineData("topics:\n  payments: { partitons: 3 }", "f.yaml:2", "did you mean partitions?")]
+    [InlineData("topics:\n  payments: { configs: { retention.bytes: 10GB } }", "f.yaml:2", "such as 10GiB")]
+    [InlineData(
+        "topics:\n  payments: { configs: { retention.ms: 600.000 } }",
+        "f.yaml:2",
+        "whole number of milliseconds"
+    )]
     [InlineData("topics:\n  payments: { partitions: 0 }", "f.yaml:2", "must be")]
     [InlineData("topics:\n  payments: {}\n  payments: {}", "f.yaml:3", "")]
     [InlineData("topics:\n", "f.yaml:1", "is empty")]

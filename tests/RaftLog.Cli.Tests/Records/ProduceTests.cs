@@ -97,6 +97,15 @@ public class ProduceTests(LiveCluster live)
                 .RunAsync(["produce", "anywhere", "-f", format, "--dry-run"], Encoding.UTF8.GetBytes($"\n{line}"))
         ).Fails(ExitCode.Failed, "Line 2 of the input", reason);
 
+    [Theory]
+    [InlineData("2026-12-31 10:00:00Z")]
+    [InlineData("2026-12-31 11:00:00.000+01")]
+    public void A_timestamp_may_have_the_space_of_RFC_3339_and_SQL(string text)
+    {
+        Assert.True(Topics.PositionSpec.TryParseTime(text, out var time));
+        Assert.Equal(new DateTimeOffset(2026, 12, 31, 10, 0, 0, TimeSpan.Zero), time);
+    }
+
     [Fact]
     public async Task Records_written_before_a_failure_are_reported()
     {

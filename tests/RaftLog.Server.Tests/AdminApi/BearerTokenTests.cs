@@ -37,7 +37,10 @@ public sealed class BearerTokenTests : IAsyncDisposable
         (string Token, string Reason)[] cases =
         [
             (_broker.Issuer.TokenFor("root", lifetimeSeconds: -600), "its token has expired"),
-            (_broker.Issuer.TokenFor("root", audience: "wiki"), "its token is for another audience"),
+            (
+                _broker.Issuer.TokenFor("root", audience: "wiki"),
+                $"its token is for another audience: 'wiki' differs from oauth.audience (its issuer is '{_broker.Issuer.Name}')"
+            ),
             (_other.TokenFor("root"), "its token is not signed by a key of the issuer"),
             ("half.of-a-token", "its token is not valid"),
         ];

@@ -499,6 +499,18 @@ public class ConfigurationErrorTests
         );
     }
 
+    [Theory]
+    [InlineData("log.retention.ms: 5000", "retention.ms: 5000")]
+    [InlineData("log.retention.hours: 168", "retention.ms: 168h")]
+    [InlineData("log.retention.hours: -1", "retention.ms: -1")]
+    [InlineData("message.max.bytes: 4096", "max.message.bytes: 4096")]
+    public void Kafkas_broker_name_of_a_topic_default_is_translated(string given, string advised) =>
+        Assert.EndsWith(
+            $"write '{advised}' under 'topicDefaults'",
+            Assert.Single(Load.All($"topicDefaults:\n  {given}\n", [], [], new KafkaConfigRules()).Lines()),
+            StringComparison.Ordinal
+        );
+
     [Fact]
     public void Misplaced_coordinator_configs_point_to_their_own_section()
     {

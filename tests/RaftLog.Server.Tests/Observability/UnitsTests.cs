@@ -41,6 +41,7 @@ public class UnitsTests
     [InlineData("1,5GiB")]
     [InlineData("1.2.3")]
     [InlineData("0.3B")]
+    [InlineData("600.000")]
     [InlineData("9223372036854775808")]
     [InlineData("8388608TiB")]
     [InlineData("99999999999999999999999999999999999999999")]

@@ -55,8 +55,11 @@ public sealed class TokenTests : IDisposable
     }
 
     [Theory]
-    [InlineData("iss", "its token is from another issuer")]
-    [InlineData("aud", "its token is for another audience")]
+    [InlineData("iss", "its token is from another issuer: 'https://other.test' differs from oauth.issuer")]
+    [InlineData(
+        "aud",
+        "its token is for another audience: 'other' differs from oauth.audience (its issuer is 'https://issuer.test')"
+    )]
     [InlineData("exp", "its token has expired")]
     [InlineData("sub", "its token has no name in the claim sub")]
     [InlineData("key", "its token is not signed by a key of the issuer")]
