@@ -26,9 +26,7 @@ internal static class AdminApiCall
         TimeSpan extraTimeout
     )
     {
-        var expectedClusterId = run.Connection.Settings.IsAdminUrlGuessed
-            ? await GuessedEndpoint.GetExpectedClusterIdAsync(run)
-            : null;
+        var expectedClusterId = await FindExpectedClusterIdAsync(run);
         return (await GetFromAnyAsync(run, expectedClusterId, path, typeInfo, extraTimeout)).Answer;
     }
 
@@ -45,7 +43,7 @@ internal static class AdminApiCall
     {
         var expectedClusterId = run.Connection.Settings.IsAdminUrlGuessed
             ? (await run.ConnectAsync()).ClusterId ?? ""
-            : null;
+            : await FindExpectedClusterIdAsync(run);
         return await GetFromAnyAsync(run, expectedClusterId, path, typeInfo, TimeSpan.Zero);
     }
 
@@ -98,6 +96,9 @@ internal static class AdminApiCall
             return null;
         }
     }
+
+    private static async Task<string?> FindExpectedClusterIdAsync(Invocation run) =>
+        run.Connection.Settings.MustVerifyAdminUrl ? await GuessedEndpoint.GetExpectedClusterIdAsync(run) : null;
 
     private static async Task<(Uri Url, TResponse Answer)> GetFromAnyAsync<TResponse>(
         Invocation run,

@@ -24,6 +24,9 @@ internal sealed class ConnectionSettings
     private readonly ConnectionOptions _options;
     private readonly int _defaultAdminPort;
 
+    // True if the command line names the bootstrap servers, with a flag or through --profile.
+    private bool _areServersChosen;
+
     private ConnectionSettings(Invocation run) =>
         (_options, _defaultAdminPort) = (run.Root.Connection, run.CliEnvironment.DefaultAdminPort);
 
@@ -55,7 +58,26 @@ internal sealed class ConnectionSettings
     /// True if <see cref="AdminUrls"/> may belong to another cluster, because no admin URL is configured for the
     /// bootstrap servers.
     /// </summary>
-    internal bool IsAdminUrlGuessed => IsAdminUrlDerived || IsOfOtherServers(_options.AdminUrl);
+    internal bool IsAdminUrlGuessed =>
+        IsAdminUrlDerived
+        || IsOfOtherServers(_options.AdminUrl)
+        || (
+            SourceOf(_options.AdminUrl) == _options.AdminUrl.Variable
+            && SourceOf(_options.BootstrapServers) is { } servers
+            && servers != _options.BootstrapServers.Variable
+        );
+
+    /// <summary>
+    /// True if the admin endpoint must belong to the bootstrap servers' cluster. Only an admin URL without bootstrap
+    /// servers, or a flag that overrides the environment and the current profile, selects a cluster by itself.
+    /// </summary>
+    internal bool MustVerifyAdminUrl =>
+        IsAdminUrlGuessed
+        || (
+            SourceOf(_options.AdminUrl) == _options.AdminUrl.Option.Name
+                ? _areServersChosen
+                : this[_options.BootstrapServers] is not null
+        );
 
     /// <summary>True if no admin URL is configured, so any program may listen at <see cref="AdminUrls"/>.</summary>
     internal bool IsAdminUrlDerived => this[_options.AdminUrl] is null;
@@ -82,6 +104,7 @@ internal sealed class ConnectionSettings
         settings.MergeFlags(run);
         if (profile is not null)
             settings.Merge(ProfileFile.Read(run), profile);
+        settings._areServersChosen = settings[options.BootstrapServers] is not null;
         settings.Merge(
             setting => cliEnvironment.Variable(setting.Variable),
             static setting => setting.Variable,
@@ -120,6 +143,8 @@ internal sealed class ConnectionSettings
     internal bool IsOfOtherServers(Setting setting) => _ofOtherServers.Contains(setting);
 
     internal bool IsEnabled(Setting setting) => this[setting]?.ToUpperInvariant() is "TRUE" or "1";
+
+    private string? SourceOf(Setting setting) => _values.TryGetValue(setting, out var found) ? found.Source : null;
 
     private void MergeFlags(Invocation run) =>
         Merge(setting => setting.GetFlagValue(run), static setting => setting.Option.Name, run.CliEnvironment.FullPath);

@@ -49,6 +49,24 @@ public class GuessedEndpointTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task A_configured_admin_URL_of_another_cluster_is_rejected()
+    {
+        await using var other = await LiveCluster.StartAsync(1, store: new());
+        var shell = live.Administrator();
+        await shell.DoAsync($"profile add live -b {live.LoginServers}");
+
+        var withFlags = await shell.RunAsync($"cluster backups -b {live.LoginServers} --admin-url {other.AdminUrl}");
+        shell.Variables["RAFTLOG_ADMIN_URL"] = other.AdminUrl;
+        var withVariables = await shell.RunAsync("cluster backups");
+        shell.Variables.Remove("RAFTLOG_BOOTSTRAP_SERVERS");
+        var withProfile = await shell.RunAsync("cluster backups --profile live");
+
+        Assert.All([withFlags, withVariables, withProfile], static outcome =>
+            outcome.Fails(ExitCode.UsageError, "another cluster")
+        );
+    }
+
+    [Fact]
     public async Task A_topic_is_not_replaced_in_one_cluster_with_the_groups_of_another()
     {
         await using var other = await LiveCluster.StartAsync(1, store: new());
