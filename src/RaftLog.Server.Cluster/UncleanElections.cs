@@ -65,7 +65,21 @@ internal sealed class UncleanElections(
     {
         // Start the timer first: the survey counts toward the timeout.
         var limit = Task.Delay(timeout, time);
+        var replaced = requested is { } named
+            ? await cluster
+                .DecideAsync(machine => machine.DecideReplaceUnregisteredSoleReplicas(named), CancellationToken.None)
+                .WaitAsync(timeout, time)
+            : [];
         var survey = await SurveyAsync(cluster.Image, requested);
+        while (
+            replaced.Except(survey.Logs.Where(static log => !log.IsCorrupt).Select(static log => log.Group)).Any()
+            && !limit.IsCompleted
+        )
+        {
+            await Task.Delay(PollInterval, time);
+            survey = await SurveyAsync(cluster.Image, requested);
+        }
+
         var decided = cluster.DecideAsync(
             machine =>
             {

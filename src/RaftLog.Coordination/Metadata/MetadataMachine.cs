@@ -263,6 +263,11 @@ public sealed class MetadataMachine(ConfigLookup lookup)
                 : (NodeId.None, Term.None);
     }
 
+    /// <inheritdoc cref="Reassignment.ReplaceUnregisteredSoleReplicas"/>
+    public Decision<ImmutableArray<RaftGroupId>> DecideReplaceUnregisteredSoleReplicas(
+        ImmutableArray<(string Topic, int Partition)> partitions
+    ) => new Reassignment(Image).ReplaceUnregisteredSoleReplicas(partitions);
+
     /// <summary>
     /// Unclean ElectLeaders: partitions with no leader, and no majority to elect one, recover from the best surviving
     /// log.

@@ -104,7 +104,7 @@ internal sealed class NoLeaderCause
             ? "Start one of the partition's brokers with its original data directory. If all those directories are lost, "
                 + (
                     _partition.Snapshot.Image.Backup is null
-                        ? "delete the topic and create it again."
+                        ? $"restart the partition empty: raftlog partition elect-leader {Phrases.ShellArgument($"{_partition.Name}")} --unclean"
                         : $"restore the topic from its backup: raftlog topic restore {_partition.Topic.Name} --replace --accept {_partition.Name}"
                 )
             : $"Waiting does not help. The partition needs {Unclean}";

@@ -136,7 +136,8 @@ public class PartitionStateTests
         Assert.DoesNotContain(outsider, partition.State.Voters);
         Assert.Equal(partition.Assignment.Select(static r => r.Node), partition.Target.Select(static r => r.Node));
         Assert.Empty(partition.Adding);
-        Assert.False(controller.Partition("alone").HasTarget);
+        Assert.Equal([outsider], controller.Partition("alone").Target);
+        Assert.DoesNotContain(outsider, controller.Partition("alone").State.Voters);
     }
 
     private static Controller WithTopic()

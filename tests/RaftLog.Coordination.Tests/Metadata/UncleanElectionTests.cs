@@ -231,7 +231,7 @@ public class UncleanElectionTests
     }
 
     [Fact]
-    public void A_partition_whose_only_replica_was_wiped_is_neither_recreated_nor_elected_empty()
+    public void A_partition_whose_only_replica_was_wiped_gets_an_empty_learner_but_no_leader()
     {
         _controller.Run(_controller.Machine.DecideCreateTopics([_controller.Assigned("single", [1])], false));
         _controller.Report(1, "single", 0, epoch: 1, [1]);
@@ -247,7 +247,7 @@ public class UncleanElectionTests
 
         var result = _controller.Machine.DecideUncleanElection([("single", 0)], ReplicaSurvey.None).Result.Single();
 
-        Assert.False(_controller.Partition("single").IsPlacedOn(_controller.Identity(1)));
+        Assert.Equal([_controller.Identity(1)], _controller.Partition("single").Target);
         Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, result.Error);
         Assert.EndsWith(
             "no live broker has an intact log for the partition.",

@@ -54,10 +54,9 @@ public sealed class NoLeaderCauseTests
         Assert.StartsWith("Broker 3 lost its log and is refilling", cause.Evidence[2], StringComparison.Ordinal);
     }
 
-    /// <summary>Deleting the topic would also delete its backup.</summary>
     [Theory]
     [InlineData(true, "raftlog topic restore t --replace --accept t-0")]
-    [InlineData(false, "delete the topic and create it again.")]
+    [InlineData(false, "raftlog partition elect-leader t-0 --unclean")]
     public void The_advice_for_a_lost_only_replica_prefers_the_backup(bool hasBackup, string advice)
     {
         var cause = Explain(["D"], cluster =>

@@ -42,6 +42,27 @@ public sealed class UncleanElectionTests
         await WholeAsync(cluster, records: 7);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_partition_whose_only_replica_is_lost_restarts_empty_when_it_is_named(bool isReplaced)
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.StartAsync(7);
+        await cluster.CreateAsync(Orders.Topic, 7);
+        await ProduceAsync(cluster, records: 5);
+        await LoseAsync(cluster, 7);
+        cluster.Wipe(7);
+        if (isReplaced)
+            await cluster.StartAsync(7);
+        else
+            await cluster.DecideAsync(static machine => machine.DecideUnregisterBroker(new NodeId(7)));
+
+        await TestCluster.EventuallyAsync(async () => (await ElectAsync(cluster)).Error == ErrorCode.None);
+
+        Assert.Equal(0, await ProduceAsync(cluster, records: 2));
+    }
+
     [Fact]
     public async Task Returning_old_replicas_give_up_their_logs_and_are_refilled()
     {

@@ -86,9 +86,7 @@ internal static class ClusterDecisions
             }
 
             if (Same(known, broker))
-                return new([], MetadataResult.Done);
-            if (known.NodeUuid == broker.NodeUuid)
-                return new([new RegisterBrokerRecord(broker)], MetadataResult.Done);
+                return new(new Reassignment(image).Readmit(broker.Identity), MetadataResult.Done);
         }
 
         var readmission = new Reassignment(image).Readmit(broker.Identity);

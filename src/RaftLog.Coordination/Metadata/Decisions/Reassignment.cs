@@ -39,8 +39,8 @@ internal sealed class Reassignment(MetadataImage image)
 
     /// <summary>
     /// Reassigns a broker's current and target replicas to its new identity, after it registers with another data
-    /// directory. The previous directory may have been unregistered meanwhile. Partitions whose only replica was on
-    /// that broker are skipped, because there is no copy to recover from.
+    /// directory. The previous directory may have been unregistered meanwhile. A partition whose only replica was on
+    /// that broker gets an empty learner, which an unclean election that names the partition can elect.
     /// </summary>
     public ImmutableArray<MetadataRecord> Readmit(ReplicaIdentity broker)
     {
@@ -49,8 +49,6 @@ internal sealed class Reassignment(MetadataImage image)
             foreach (var partition in topic.Partitions)
             {
                 var wanted = partition.Wanted;
-                if (!partition.HasTarget && wanted.Length == 1)
-                    continue;
                 foreach (var before in wanted)
                 {
                     if (before.Node != broker.Node)
@@ -63,6 +61,29 @@ internal sealed class Reassignment(MetadataImage image)
         }
 
         return Records();
+    }
+
+    /// <summary>
+    /// Gives an empty learner on a live broker to each of the partitions whose only replica was on an unregistered
+    /// broker, so that an unclean election can elect that learner.
+    /// </summary>
+    /// <returns>The partitions that have got a learner.</returns>
+    public Decision<ImmutableArray<RaftGroupId>> ReplaceUnregisteredSoleReplicas(
+        IEnumerable<(string Topic, int Partition)> partitions
+    )
+    {
+        foreach (var (name, index) in partitions)
+        {
+            if (
+                image.TryGetTopic(name, out var topic)
+                && topic.Partitions.ElementAtOrDefault(index) is { Wanted.Length: 1 } partition
+                && !image.Brokers.Values.Any(broker => partition.HasReplicaOn(broker.Id))
+                && ReplicaPlacement.CheckReplicationFactor(image, 1) is null
+            )
+                ReassignTo(topic.GroupOf(index), partition, ReplicaPlacement.Place(image, topic.Id, index, 1, 1)[0]);
+        }
+
+        return new(Records(), [.. _targets.Keys]);
     }
 
     /// <summary>
