@@ -70,6 +70,7 @@ public sealed class BrokerMetrics
         SchemaRegistry = new SchemaRegistryMetrics(factory);
         Mirrors = new MirrorMetrics(factory, Registry);
         Transactions = new TransactionMetrics(factory, Registry);
+        Health = new HealthMetrics(factory, Registry);
         State = new StateMetrics(factory, Registry, Topics, options.PerPartition, KafkaNames);
 
         // Process metrics: CPU, memory, handles, threads, garbage collections.
@@ -135,6 +136,8 @@ public sealed class BrokerMetrics
     internal ResourceMetrics Resources { get; }
 
     internal TransactionMetrics Transactions { get; }
+
+    internal HealthMetrics Health { get; }
 
     /// <summary>Gauges read at each scrape: partitions, health, disks.</summary>
     public StateMetrics State { get; }

@@ -12,7 +12,7 @@ tests:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 11m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 12m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogBrokerDown",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogBrokerDown",alertstate="firing",severity="warning",problem="brokerDown",job="raftlog",instance="a"}', value: 1 }]
 
   - interval: 1m
     input_series:
@@ -32,7 +32,7 @@ tests:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 11m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogNoController",alertstate="firing",severity="critical",job="raftlog"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogNoController",alertstate="firing",severity="critical",problem="noController",job="raftlog"}', value: 1 }]
 
   - interval: 1m
     input_series:
@@ -41,7 +41,7 @@ tests:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 11m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogPartitionsWithoutLeader",alertstate="firing",severity="critical",job="raftlog"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogPartitionsWithoutLeader",alertstate="firing",severity="critical",problem="leaderless",job="raftlog"}', value: 1 }]
 
   - interval: 1m
     input_series:
@@ -50,7 +50,7 @@ tests:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 11m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogPartitionsUnderMinInSync",alertstate="firing",severity="critical",job="raftlog"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogPartitionsUnderMinInSync",alertstate="firing",severity="critical",problem="underMinInSync",job="raftlog"}', value: 1 }]
 
   - interval: 1m
     input_series:
@@ -59,7 +59,7 @@ tests:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 11m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDiskFull",alertstate="firing",severity="critical",job="raftlog",instance="a"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDiskFull",alertstate="firing",severity="critical",problem="diskFull",job="raftlog",instance="a"}', value: 1 }]
 
   - interval: 1m
     input_series:
@@ -69,7 +69,7 @@ tests:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 11m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDiskFailed",alertstate="firing",severity="critical",job="raftlog",instance="a"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDiskFailed",alertstate="firing",severity="critical",problem="slowDisk",job="raftlog",instance="a"}', value: 1 }]
 
   - interval: 1m
     input_series:
@@ -78,7 +78,7 @@ tests:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 15m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDisksOverloaded",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDisksOverloaded",alertstate="firing",severity="warning",problem="slowDisk",job="raftlog",instance="a"}', value: 1 }]
 
   - interval: 1m
     input_series:
@@ -87,7 +87,7 @@ tests:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 15m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogBrokerFenced",alertstate="firing",severity="warning",job="raftlog"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogBrokerFenced",alertstate="firing",severity="warning",problem="brokerDown",job="raftlog"}', value: 1 }]
 
   - interval: 1m
     input_series:
@@ -96,7 +96,7 @@ tests:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 20m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogPartitionsUnderReplicated",alertstate="firing",severity="warning",job="raftlog"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogPartitionsUnderReplicated",alertstate="firing",severity="warning",problem="underReplicated",job="raftlog"}', value: 1 }]
 
   - interval: 1m
     input_series:
@@ -106,7 +106,7 @@ tests:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 15m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogReplicasFailed",alertstate="firing",severity="critical",job="raftlog",instance="a"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogReplicasFailed",alertstate="firing",severity="critical",problem="replicasUnsound",job="raftlog",instance="a"}', value: 1 }]
 
   - interval: 1m
     input_series:
@@ -127,7 +127,7 @@ tests:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 20m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDiskFilling",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDiskFilling",alertstate="firing",severity="warning",problem="diskLow",job="raftlog",instance="a"}', value: 1 }]
 
   - interval: 1m
     input_series:
@@ -158,7 +158,7 @@ tests:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 15m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogClocksDiffer",alertstate="firing",severity="warning",job="raftlog"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogClocksDiffer",alertstate="firing",severity="warning",problem="clock",job="raftlog"}', value: 1 }]
 
   - interval: 1m
     input_series:
@@ -248,7 +248,7 @@ tests:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
       - expr: ALERTS
         eval_time: 15m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogTieringFails",alertstate="firing",severity="warning",job="raftlog",instance="a"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogTieringFails",alertstate="firing",severity="warning",problem="tieringFails",job="raftlog",instance="a"}', value: 1 }]
 
   - interval: 1m
     input_series:
@@ -280,10 +280,10 @@ tests:
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 1m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogMirrorSourceAhead",alertstate="firing",severity="critical",job="raftlog",source="kafka"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogMirrorSourceAhead",alertstate="firing",severity="critical",problem="mirrorFails",job="raftlog",source="kafka"}', value: 1 }]
       - expr: ALERTS
         eval_time: 6m
-        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogMirrorFails",alertstate="firing",severity="warning",job="raftlog",source="kafka",code="diverged"}', value: 1 }]
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogMirrorFails",alertstate="firing",severity="warning",problem="mirrorFails",job="raftlog",source="kafka",code="diverged"}', value: 1 }]
 
   - name: a broker is down in a job with any name, and other targets of the job are ignored
     interval: 1m
@@ -301,7 +301,7 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 30m
         exp_samples:
-          - { labels: 'ALERTS{alertname="RaftLogBrokerDown",alertstate="firing",severity="warning",job="pods",namespace="shop",instance="a"}', value: 1 }
+          - { labels: 'ALERTS{alertname="RaftLogBrokerDown",alertstate="firing",severity="warning",problem="brokerDown",job="pods",namespace="shop",instance="a"}', value: 1 }
 
   - name: one pod vanishes, beside another cluster in the same job and namespace
     interval: 1m
@@ -414,7 +414,7 @@ tests:
         eval_time: 12m
         exp_samples:
           - { labels: 'ALERTS{alertname="RaftLogClusterDown",alertstate="firing",severity="critical",job="pods",namespace="shop",cluster_id="x"}', value: 1 }
-          - { labels: 'ALERTS{alertname="RaftLogBrokerDown",alertstate="firing",severity="warning",job="pods",namespace="shop",instance="a"}', value: 1 }
+          - { labels: 'ALERTS{alertname="RaftLogBrokerDown",alertstate="firing",severity="warning",problem="brokerDown",job="pods",namespace="shop",instance="a"}', value: 1 }
 
   - name: a new cluster replaces the cluster at the same targets
     interval: 1m
@@ -443,7 +443,7 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 11m
         exp_samples:
-          - { labels: 'ALERTS{alertname="RaftLogNoController",alertstate="firing",severity="critical",job="pods",namespace="shop",cluster_id="x"}', value: 1 }
+          - { labels: 'ALERTS{alertname="RaftLogNoController",alertstate="firing",severity="critical",problem="noController",job="pods",namespace="shop",cluster_id="x"}', value: 1 }
 
   - name: a broker restarts faster than it is scraped, until minute 30
     interval: 1m
@@ -571,7 +571,7 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 11m
         exp_samples:
-          - { labels: 'ALERTS{alertname="RaftLogNoController",alertstate="firing",severity="critical",job="pods",namespace="shop",cluster_id="x"}', value: 1 }
+          - { labels: 'ALERTS{alertname="RaftLogNoController",alertstate="firing",severity="critical",problem="noController",job="pods",namespace="shop",cluster_id="x"}', value: 1 }
 
   - name: a removed broker is not named when another broker is down, and then vanishes
     interval: 1m
@@ -590,7 +590,7 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 30m
         exp_samples:
-          - { labels: 'ALERTS{alertname="RaftLogBrokerDown",alertstate="firing",severity="warning",job="pods",namespace="shop",instance="c"}', value: 1 }
+          - { labels: 'ALERTS{alertname="RaftLogBrokerDown",alertstate="firing",severity="warning",problem="brokerDown",job="pods",namespace="shop",instance="c"}', value: 1 }
       - expr: ALERTS{alertstate="firing"}
         eval_time: 50m
         exp_samples:
@@ -659,7 +659,7 @@ tests:
         eval_time: 5m
         exp_samples:
           - { labels: 'ALERTS{alertname="RaftLogClusterDown",alertstate="firing",severity="critical",job="raftlog/raftlog/log",namespace="raftlog"}', value: 1 }
-          - { labels: 'ALERTS{alertname="RaftLogBrokerDown",alertstate="firing",severity="warning",job="raftlog/raftlog/log",namespace="raftlog",instance="b"}', value: 1 }
+          - { labels: 'ALERTS{alertname="RaftLogBrokerDown",alertstate="firing",severity="warning",problem="brokerDown",job="raftlog/raftlog/log",namespace="raftlog",instance="b"}', value: 1 }
 
   - name: the pods of two brokers in maintenance mode are replaced at minute 55, and one mode ends
     interval: 1m
@@ -700,3 +700,28 @@ tests:
         exp_samples:
           - { labels: 'ALERTS{alertname="RaftLogBrokerCrashLoops",alertstate="firing",severity="warning",job="pods",namespace="shop",cluster_id="x",node_id="1"}', value: 1 }
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 29m, exp_samples: [] }
+
+  # The only replica's broker has a new disk, so no replica reports the partition.
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_partitions_leaderless{job="raftlog",instance="a"}', values: 0x70 }
+      - { series: 'raftlog_cluster_offline_partitions{job="raftlog",instance="a"}', values: _x10 1x60 }
+      - { series: 'raftlog_cluster_problems{job="raftlog",instance="a",problem="leaderless",severity="error"}', values: _x10 1x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 30m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogPartitionsWithoutLeader",alertstate="firing",severity="critical",problem="leaderless",job="raftlog"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_cluster_problems{job="raftlog",instance="a",problem="diskOffline",severity="error"}', values: _x10 1x60 }
+      - { series: 'raftlog_cluster_problems{job="raftlog",instance="a",problem="defaultsDiffer",severity="warning"}', values: _x10 1x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 19m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogClusterCritical",alertstate="firing",severity="critical",problem="diskOffline",job="raftlog"}', value: 1 }]
+      - expr: ALERTS{alertstate="firing",severity="warning"}
+        eval_time: 20m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogClusterDegraded",alertstate="firing",severity="warning",problem="defaultsDiffer",job="raftlog"}', value: 1 }]

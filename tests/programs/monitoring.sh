@@ -33,7 +33,7 @@ panels_show_something() { jq -r '.panels[].targets[]?.expr' "$1" | filled | tee 
 variables_have_values() {
   jq -r '.templating.list[] | select(.type == "query").query' "$1" | filled | sed -E 's/^label_values\((.*), (\w+)\)$/count by (\2) (\1) unless on (\2) vector(1)/' | has_series
 }
-rules_select_something() { ask rules | jq -r '.data.groups[].rules[].query' | selectors | has_series; }
+rules_select_something() { ask rules | jq -r '.data.groups[].rules[].query' | selectors | sed 's/.*/last_over_time(&[1h])/' | has_series; }
 rules_are_sound() { ask rules | jq -e '[.data.groups[].rules[] | select(.health != "ok" or (.type == "alerting" and (.annotations | .summary == null or .description == null)))] | debug | length == 0'; }
 alert_names() { sed -n 's/.*- alert: //p' "$monitoring/alerts.yaml" | sort; }
 each_rule_has_a_test() { diff <(alert_names) <(sed -n 's/.*alertname="\([^"]*\)".*/\1/p' "$here/alerts.test.yaml" | sort -u); }
@@ -142,11 +142,14 @@ check "only the controller exports the balancer's state" soon holds \
 
 check "mirrors get problems" upset_mirrors
 check "the mirrors' problems are noticed" soon alerts_are RaftLogMirrorFails RaftLogMirrorSourceAhead
-check "what the rules select has series" soon rules_select_something
 check "the mirrors' problems are removed" remove_mirrors
 
+# No running broker has a replica of the partition that goes offline.
+check "each broker gets a partition with one replica" post "$admin" topics '{"name": "single", "partitions": 3, "replicationFactor": 1}'
 crash broker-3
-check "the loss of a broker is noticed" soon alerts_are RaftLogBrokerDown RaftLogBrokerFenced RaftLogPartitionsUnderReplicated
+check "the loss of a broker is noticed" soon alerts_are RaftLogBrokerDown RaftLogBrokerFenced RaftLogPartitionsUnderReplicated RaftLogPartitionsWithoutLeader
+check "what the rules select has had series" soon rules_select_something
+check "the offline partition is deleted" soon delete_topic "$admin" single
 
 # discover TARGETS: replaces the targets, as service discovery does when pods are deleted.
 discover() {

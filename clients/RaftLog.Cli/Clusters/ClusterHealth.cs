@@ -13,7 +13,7 @@ internal sealed class ClusterHealth : Verb
     public ClusterHealth()
         : base(
             "health",
-            "Report cluster problems and how to fix them.\nExits with 1 if there is any problem other than the warnings for low disk space, clocks, racks and mirrors.",
+            "Report cluster problems and how to fix them.\nExits with 1 if there is any problem other than the warnings for low disk space, clocks, racks, mirrors and differing defaults.",
             "raftlog cluster health",
             "raftlog cluster health --wait --timeout 10m"
         ) => Add(_wait);

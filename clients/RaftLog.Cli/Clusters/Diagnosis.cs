@@ -18,8 +18,8 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
     internal string Health => NameOf(HealthRules.HealthOf(Findings));
 
     /// <summary>
-    /// The first problem that fails <c>cluster health</c>. The warnings about low disk space, clocks, racks and
-    /// mirrors are excluded, because they must not block a rolling restart.
+    /// The first problem that fails <c>cluster health</c>. The warnings about low disk space, clocks, racks,
+    /// mirrors and differing defaults are excluded, because they must not block a rolling restart.
     /// </summary>
     internal Finding? Failure =>
         Findings.FirstOrDefault(static finding =>
@@ -30,6 +30,7 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
                     or ProblemCodes.Clock
                     or ProblemCodes.RackMajority
                     or ProblemCodes.MirrorFails
+                    or ProblemCodes.DefaultsDiffer
                 )
         );
 

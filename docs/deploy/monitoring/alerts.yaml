@@ -40,7 +40,7 @@ groups:
       - alert: RaftLogBrokerDown
         expr: raftlog:up == 0
         for: 2m
-        labels: { severity: warning }
+        labels: { severity: warning, problem: brokerDown }
         annotations:
           summary: Broker {{ $labels.instance }} is unreachable.
           description: Start it, or read the end of its log. Do not restart other brokers meanwhile.
@@ -126,7 +126,7 @@ groups:
           sum by (job, namespace, cluster_id) (raftlog_cluster_active_controller * on (job, namespace, instance) group_left (cluster_id) raftlog_broker_info) == 0
           or on (job, namespace) sum by (job, namespace) (raftlog_cluster_active_controller) == 0
         for: 1m
-        labels: { severity: critical }
+        labels: { severity: critical, problem: noController }
         annotations:
           summary: Cluster {{ $labels.job }} has no controller, so topics cannot be created or changed.
           description: Bring back a majority of the metadata voters, and check that they reach each other.
@@ -134,17 +134,17 @@ groups:
   - name: raftlog-clients
     rules:
       - alert: RaftLogPartitionsWithoutLeader
-        expr: sum by (job, namespace) (raftlog_partitions_leaderless) > 0
+        expr: sum by (job, namespace) (raftlog_partitions_leaderless) > 0 or max by (job, namespace) (raftlog_cluster_offline_partitions) > 0
         for: 1m
-        labels: { severity: critical }
+        labels: { severity: critical, problem: leaderless }
         annotations:
           summary: Some partitions of {{ $labels.job }} have no leader, and can be neither written nor read.
-          description: /readyz?verbose names them. Bring back their brokers; if those are lost permanently, follow docs/operating/lost-majority.md.
+          description: raftlog cluster health names them. Bring back their brokers; if those are lost permanently, follow docs/operating/lost-majority.md.
 
       - alert: RaftLogPartitionsUnderMinInSync
         expr: sum by (job, namespace) (raftlog_partitions_under_min_isr) > 0
         for: 1m
-        labels: { severity: critical }
+        labels: { severity: critical, problem: underMinInSync }
         annotations:
           summary: Some partitions of {{ $labels.job }} reject produce requests with acks=all, because their ISR is below min.insync.replicas.
           description: Bring back the broker that is down, or find the one that lags in raftlog_raft_follower_lag_entries.
@@ -152,15 +152,15 @@ groups:
       - alert: RaftLogDiskFull
         expr: raftlog_disk_full == 1
         for: 1m
-        labels: { severity: critical }
+        labels: { severity: critical, problem: diskFull }
         annotations:
           summary: Broker {{ $labels.instance }} rejects produce requests, because its disk is full.
-          description: Enlarge the filesystem or shorten the retention of the largest topics. The broker resumes automatically.
+          description: Enlarge the filesystem, or trim the largest topics; see 'A disk is full' in docs/operating/runbook.md. The broker resumes automatically.
 
       - alert: RaftLogDiskFailed
         expr: raftlog_disk_failed == 1
         for: 1m
-        labels: { severity: critical }
+        labels: { severity: critical, problem: slowDisk }
         annotations:
           summary: The disk of broker {{ $labels.instance }} hangs, or is much slower than those of the other brokers.
           description: The broker transfers its leaderships, but partitions that need its replica are stalled. Check the volume. The broker recovers automatically.
@@ -170,7 +170,7 @@ groups:
       - alert: RaftLogDisksOverloaded
         expr: raftlog_disk_slow == 1 unless raftlog_disk_failed == 1
         for: 5m
-        labels: { severity: warning }
+        labels: { severity: warning, problem: slowDisk }
         annotations:
           summary: Writes on broker {{ $labels.instance }} wait longer than storage.slowDiskThreshold, and other brokers are slow too.
           description: The load exceeds the throughput of the disks, or their storage system has a fault. Leadership does not move.
@@ -178,7 +178,7 @@ groups:
       - alert: RaftLogBrokerFenced
         expr: max by (job, namespace) (raftlog_cluster_fenced_brokers) > 0
         for: 5m
-        labels: { severity: warning }
+        labels: { severity: warning, problem: brokerDown }
         annotations:
           summary: The controller of {{ $labels.job }} has fenced a broker that stopped or missed heartbeats.
           description: If that broker is running, check the network to its cluster.listener. If it is gone permanently, reassign its replicas and unregister it.
@@ -186,7 +186,7 @@ groups:
       - alert: RaftLogPartitionsUnderReplicated
         expr: sum by (job, namespace) (raftlog_partitions_under_replicated) > 0
         for: 10m
-        labels: { severity: warning }
+        labels: { severity: warning, problem: underReplicated }
         annotations:
           summary: Some partitions of {{ $labels.job }} are under-replicated.
           description: /restartz lists the affected partitions. Do not restart a broker until it returns 200.
@@ -194,7 +194,7 @@ groups:
       - alert: RaftLogReplicasFailed
         expr: raftlog_partitions_failed + raftlog_partitions_damaged > 0
         for: 5m
-        labels: { severity: critical }
+        labels: { severity: critical, problem: replicasUnsound }
         annotations:
           summary: Replicas on {{ $labels.instance }} have failed or are corrupt.
           description: /readyz?verbose names them, and the log says why. Check the disk, and follow docs/operating/corruption.md.
@@ -236,7 +236,7 @@ groups:
       - alert: RaftLogDiskFilling
         expr: raftlog_disk_free_bytes / raftlog_disk_total_bytes < 0.15
         for: 10m
-        labels: { severity: warning }
+        labels: { severity: warning, problem: diskLow }
         annotations:
           summary: Less than 15 % of the disk of {{ $labels.instance }} is free.
           description: Enlarge the filesystem, shorten retention or reassign partitions. raftlog_topic_size_bytes shows which topics use the space.
@@ -260,7 +260,7 @@ groups:
       - alert: RaftLogClocksDiffer
         expr: max by (job, namespace) (raftlog_clock_difference_seconds) > 60
         for: 5m
-        labels: { severity: warning }
+        labels: { severity: warning, problem: clock }
         annotations:
           summary: Clock skew between the brokers of {{ $labels.job }} exceeds a minute, which affects retention.
           description: Check NTP on each machine.
@@ -351,7 +351,7 @@ groups:
       - alert: RaftLogTieringFails
         expr: raftlog_tiering_failing_partitions > 0
         for: 5m
-        labels: { severity: warning }
+        labels: { severity: warning, problem: tieringFails }
         annotations:
           summary: Uploads of {{ $labels.instance }} fail, or objects are missing. Its disk grows, and old records may be unreadable.
           description: raftlog explain partition names the cause. See docs/operating/tiered-storage.md.
@@ -377,14 +377,38 @@ groups:
       - alert: RaftLogMirrorFails
         expr: sum by (job, namespace, source, code) (raftlog_mirror_errors{code!="sourceAhead"}) > 0
         for: 5m
-        labels: { severity: warning }
+        labels: { severity: warning, problem: mirrorFails }
         annotations:
           summary: Partitions or groups of the mirror of {{ $labels.source }} are not copied, because of {{ $labels.code }}.
           description: raftlog mirror status names them and the next step. See docs/operating/mirroring.md.
 
       - alert: RaftLogMirrorSourceAhead
         expr: sum by (job, namespace, source) (raftlog_mirror_errors{code="sourceAhead"}) > 0
-        labels: { severity: critical }
+        labels: { severity: critical, problem: mirrorFails }
         annotations:
           summary: The source {{ $labels.source }} has records that the promoted topics lack. A producer may still write there.
           description: raftlog mirror status --partitions shows their offsets. Move the producer, and append the records with raftlog topic copy.
+
+  # Every problem of raftlog cluster health raises an alert here, unless an alert above has its code as the label problem.
+  - name: raftlog-health
+    rules:
+      - record: raftlog:problems_without_alert
+        expr: |-
+          max by (job, namespace, problem, severity) (raftlog_cluster_problems) > 0
+          unless on (job, namespace, problem) ALERTS{alertname!~"RaftLogCluster(Critical|Degraded)"}
+
+      - alert: RaftLogClusterCritical
+        expr: raftlog:problems_without_alert{severity="error"}
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Cluster {{ $labels.job }} has the problem {{ $labels.problem }}, which affects clients.
+          description: raftlog cluster health gives the details and the next step.
+
+      - alert: RaftLogClusterDegraded
+        expr: raftlog:problems_without_alert{severity="warning"}
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Cluster {{ $labels.job }} has the problem {{ $labels.problem }}.
+          description: raftlog cluster health gives the details and the next step.

@@ -51,6 +51,7 @@ internal sealed record HeldFormatLevel(int Level, int Supported)
 /// <param name="AdviceIfLost">The result of <see cref="LostBrokerAdvice"/> for a broker that is down.</param>
 /// <param name="IsInMaintenance">True if the broker is in maintenance mode.</param>
 /// <param name="HasJustStarted">True if the broker is not stable yet.</param>
+/// <param name="TopicDefaults">The broker's effective defaults, by topic config; null if unknown.</param>
 internal sealed record BrokerEvidence(
     int Id,
     bool IsDown,
@@ -60,7 +61,8 @@ internal sealed record BrokerEvidence(
     string? UnderMinInSync = null,
     string? AdviceIfLost = null,
     bool IsInMaintenance = false,
-    bool HasJustStarted = false
+    bool HasJustStarted = false,
+    IReadOnlyDictionary<string, string>? TopicDefaults = null
 );
 
 /// <summary>A data directory. Unknown sizes are null.</summary>

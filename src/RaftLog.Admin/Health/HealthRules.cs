@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using RaftLog.Admin.Models;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
@@ -31,6 +32,7 @@ internal static class HealthRules
                 .Brokers.SelectMany(OfBroker)
                 .Concat(OfQuorum(cluster))
                 .Concat(OfPartitions(cluster))
+                .Concat(OfDefaults(cluster.Brokers))
                 .Concat(cluster.RackRisks.Select(OfRack))
                 .GroupBy(static each => each.Code)
                 .OrderBy(static same => ProblemKinds.RankOf(same.Key))
@@ -131,6 +133,22 @@ internal static class HealthRules
                 voter
             );
     }
+
+    /// <summary>A partition follows its leader's defaults, so a leader change can delete records.</summary>
+    private static IEnumerable<Finding> OfDefaults(IEnumerable<BrokerEvidence> brokers) =>
+        from broker in brokers
+        from config in broker.TopicDefaults ?? ReadOnlyDictionary<string, string>.Empty
+        group (config.Value, broker.Id) by config.Key into values
+        let variants = values.ToLookup(static each => each.Value, static each => each.Id)
+        where variants.Count > 1
+        orderby values.Key
+        select new Finding(
+            Severity.Warning,
+            ProblemCodes.DefaultsDiffer,
+            $"The default of {values.Key} differs: {string.Join("; ", variants.Select(static same => $"{same.Key} on {Phrases.Brokers(same)}"))}. A topic without its own value follows its leader's.",
+            "Give all brokers the same topicDefaults, or override them for the whole cluster: raftlog cluster config set",
+            null
+        );
 
     private static Finding OfRack(RackRisk risk)
     {

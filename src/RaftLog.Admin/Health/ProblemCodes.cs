@@ -10,6 +10,7 @@ internal static class ProblemCodes
     internal const string BrokerSilent = "brokerSilent";
     internal const string Certificate = "certificate";
     internal const string Clock = "clock";
+    internal const string DefaultsDiffer = "defaultsDiffer";
     internal const string DiskFull = "diskFull";
     internal const string DiskLow = "diskLow";
     internal const string TieringFails = "tieringFails";

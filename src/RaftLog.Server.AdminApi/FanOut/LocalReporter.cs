@@ -1,5 +1,6 @@
 using System.Net;
 using RaftLog.Admin.Models;
+using RaftLog.Configs;
 using RaftLog.Primitives;
 using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
@@ -101,8 +102,20 @@ internal sealed class LocalReporter(
             metadata.Term.Value,
             metadata.LastIndex.Value,
             member.Balancer.Status,
-            member.Balancer.HasJustStarted
+            member.Balancer.HasJustStarted,
+            TopicDefaults()
         );
+    }
+
+    private Dictionary<string, string> TopicDefaults()
+    {
+        var (configs, image) = (member.Metadata.Configs, member.Metadata.Image);
+        return TopicConfigs
+            .Registry.Definitions.Where(static definition => !definition.Synonyms.IsEmpty)
+            .ToDictionary(
+                static definition => definition.Name,
+                definition => configs.TopicConfig(image, topic: null, definition).Value ?? ""
+            );
     }
 
     private DiskUse Disk()

@@ -7,13 +7,17 @@ namespace RaftLog.Server.AdminApi.Status;
 /// <summary>Applies <see cref="HealthRules"/> to a <see cref="LiveClusterState"/>.</summary>
 internal static class Diagnosis
 {
-    internal static List<Finding> Of(LiveClusterState cluster, List<PartitionSummary> partitions)
+    internal static List<Finding> Of(
+        LiveClusterState cluster,
+        List<PartitionSummary> partitions,
+        IEnumerable<int>? laggingVoters = null
+    )
     {
         var findings = HealthRules.Evaluate(
             new(
                 cluster.Controller is not null,
                 [.. cluster.Image.MetadataVoters],
-                LaggingVoters: [],
+                laggingVoters ?? [],
                 BrokersOf(cluster, partitions),
                 UnhealthyOf(partitions)
             )
@@ -60,7 +64,8 @@ internal static class Diagnosis
                 report?.UnderMinInSync,
                 cluster.IsDown(id) ? LostBrokerAdvice.For(id, cluster.Controller is not null, running, hosted) : null,
                 cluster.Image.BrokerInMaintenance().Value == id,
-                report?.HasJustStarted == true
+                report?.HasJustStarted == true,
+                report?.TopicDefaults
             );
         }
     }

@@ -113,6 +113,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         _authorizer = handlers.Authorizer;
         _mirrors = CreateMirrors(node, member.Metadata, _groups, metrics, loggers);
         _apiServices = CreateAdminApi(node, member, handlers, connections.Apis, highWatermarks, metrics);
+        metrics.Health.ReadFrom(new HealthSampler(_apiServices).SampleAsync);
         if (!node.IsStandalone)
         {
             var logger = loggers.CreateLogger("RaftLog.Server.Cluster");

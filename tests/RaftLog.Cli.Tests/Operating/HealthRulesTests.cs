@@ -84,6 +84,31 @@ public class HealthRulesTests
         );
     }
 
+    [Fact]
+    public void A_default_that_differs_between_brokers_is_a_warning_that_names_the_values()
+    {
+        var brokers = ((string[])["-1", "5", "-1"]).Select(
+            static (retention, i) =>
+                new BrokerEvidence(i + 1, IsDown: false, null, [], [])
+                {
+                    TopicDefaults = new Dictionary<string, string>
+                    {
+                        ["retention.ms"] = retention,
+                        ["segment.ms"] = "7",
+                    },
+                }
+        );
+
+        var finding = Assert.Single(HealthRules.Evaluate(new(HasController: true, [1], [], [.. brokers], [])));
+
+        Assert.StartsWith(
+            "The default of retention.ms differs: -1 on brokers 1 and 3; 5 on broker 2.",
+            finding.Message,
+            StringComparison.Ordinal
+        );
+        Assert.Null(new Diagnosis([finding]).Failure);
+    }
+
     private static List<Finding> Evaluate(BrokerEvidence broker, params int[] laggingVoters) =>
         HealthRules.Evaluate(new(HasController: true, [1], laggingVoters, [broker], []));
 }
