@@ -114,7 +114,7 @@ public sealed class Partition : IReplicaListener
 
         var shareReader = new ShareLogReader(published, _reader, Tiering, services.Shares);
         Shares = new(published, log, pump, commands, replica.Reads, state.Shares.Table, shareReader, services.Shares);
-        _retention = new(published, node, log, state, _trims, Shares, services.Clock, shared.Logger);
+        _retention = new(published, log, state, _trims, Shares, services.Clock, shared.Logger);
         Publish();
     }
 
@@ -185,7 +185,9 @@ public sealed class Partition : IReplicaListener
         Replica.Backlog.StallCause?.Failure
         ?? (_services.Replicas.Admission.IsFull || !_hasQuorumSpace ? DiskFailure.Full : null);
 
-    /// <summary>The voters whose disks are full. Includes other brokers only while there is a <see cref="Report"/>.</summary>
+    /// <summary>
+    /// The voters whose disks are full. Includes other brokers only while there is a <see cref="Report"/>.
+    /// </summary>
     public IEnumerable<NodeId> FullReplicas =>
         _services.Replicas.Space.FullBrokers.Where(broker =>
             Report?.Voters.Any(voter => voter.Node == broker && !voter.IsWitness) ?? broker == Replica.Node.SelfId
@@ -586,7 +588,7 @@ public sealed class Partition : IReplicaListener
                 Offset.Max(_state.LogStartOffset, _log.Store.FirstOffset)
             );
         (_isRefilling, _producerCount) = (Replica.Node.IsSuspect && !_log.IsStopped, _state.Producers.Count);
-        _hasQuorumSpace = Replica.Node.HasSpaceForRecords(replicasMin: 1);
+        _hasQuorumSpace = !_log.LacksSpaceToCommit;
         var current = CurrentStatus();
         Published.Publish(current);
         return current;

@@ -1,11 +1,9 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
-using RaftLog.Raft;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Settings;
 using RaftLog.Replication.Shares.Delivery;
-using RaftLog.Replication.State;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Log;
 
@@ -19,7 +17,6 @@ namespace RaftLog.Replication.Partitions;
 /// </summary>
 internal sealed class PartitionRetention(
     PublishedPartition partition,
-    RaftNode node,
     ReplicatedLog log,
     PartitionState state,
     PartitionTrims trims,
@@ -82,7 +79,7 @@ internal sealed class PartitionRetention(
 
             // On a full disk, the last records may be unable to commit until a trim is proposed. Trim up to the
             // high watermark instead of waiting for those records.
-            if (log.Health == ReplicaHealth.DiskFull || !node.HasSpaceForRecords(replicasMin: 1))
+            if (log.Health == ReplicaHealth.DiskFull || log.LacksSpaceToCommit)
                 end = Offset.Min(end, highWatermark);
             if (end > highWatermark)
                 break;

@@ -40,7 +40,7 @@ internal sealed class PartitionTrims(
 
     public Task<TrimOutcome> TrimAsync(Offset before, string reason)
     {
-        var isOutOfRange = false;
+        var decided = ReadStatus.Ok;
         return commands.SubmitAsync(
             Decide,
             outcome => new TrimOutcome(StatusOf(outcome), partition.Status.LogStartOffset),
@@ -50,14 +50,17 @@ internal sealed class PartitionTrims(
         byte[]? Decide(long nowMs)
         {
             var target = before.Value == -1 ? log.HighWatermark : before;
-            isOutOfRange = target > log.HighWatermark || target.Value < 0;
-            return isOutOfRange || target <= partition.Status.LogStartOffset ? null : Begin(target, reason);
+
+            // A new leader's high watermark may be too low, so the client must retry.
+            if (target > log.HighWatermark || target.Value < 0)
+                decided = log.CanServe ? ReadStatus.OffsetOutOfRange : ReadStatus.NotLeader;
+            return decided != ReadStatus.Ok || target <= partition.Status.LogStartOffset ? null : Begin(target, reason);
         }
 
         ReadStatus StatusOf(CommandOutcome outcome) =>
             outcome switch
             {
-                CommandOutcome.Committed => isOutOfRange ? ReadStatus.OffsetOutOfRange : ReadStatus.Ok,
+                CommandOutcome.Committed => decided,
                 CommandOutcome.NotLeader => ReadStatus.NotLeader,
                 CommandOutcome.StorageError => ReadStatus.StorageError,
                 CommandOutcome.Closed => ReadStatus.Closed,

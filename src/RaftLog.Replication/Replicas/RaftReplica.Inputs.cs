@@ -186,6 +186,8 @@ internal sealed partial class RaftReplica
             _borrowed.Add(chunk);
         if (TryHandleRepair(message) || Compaction.TryHandle(message) || TrimNotices.TryHandle(message))
             return;
+        if (entries.Length > 0)
+            Log.IsTrimmedWhole = TrimNotices.Covers(Store) && _services.Admission.IsFull;
         if (Backlog.TryAccept(entries, message.CommitIndex) && _missedCompaction.Admits(Node, message, entries))
             Node.Step(message, entries);
     }

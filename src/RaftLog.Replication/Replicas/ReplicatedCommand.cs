@@ -9,7 +9,9 @@ namespace RaftLog.Replication.Replicas;
 /// </summary>
 public abstract class ReplicatedCommand
 {
-    /// <summary>True if the command is appended even to a stalled log, because that alone frees disk space.</summary>
+    /// <summary>
+    /// True if the command is appended even if it cannot commit yet, because that alone frees disk space.
+    /// </summary>
     internal bool FreesSpace { get; init; }
 
     /// <summary>

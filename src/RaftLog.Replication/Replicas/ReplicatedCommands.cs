@@ -93,7 +93,8 @@ internal sealed class ReplicatedCommands(
 
     private void Run(ReplicatedCommand decision)
     {
-        if (!log.CanServe)
+        // A new leader may be unable to commit its first entry until a follower has freed space.
+        if (!log.CanServe && !(decision.FreesSpace && log.LacksSpaceToCommit))
         {
             Respond(decision, CommandOutcome.NotLeader);
             return;

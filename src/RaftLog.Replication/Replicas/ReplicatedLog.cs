@@ -84,6 +84,15 @@ internal sealed class ReplicatedLog
     /// </summary>
     internal bool CanServe => IsLeader && _node.HasCommittedOwnTerm;
 
+    /// <summary>True on a leader that can commit records only with the help of a full disk.</summary>
+    internal bool LacksSpaceToCommit => !_node.HasSpaceForRecords(replicasMin: 1);
+
+    /// <summary>
+    /// True if an announced trim covers the whole log. The next entry from the leader then starts a segment, as the
+    /// trim entry would.
+    /// </summary>
+    internal bool IsTrimmedWhole { get; set; }
+
     internal LogIndex CommitIndex { get; private set; }
 
     /// <summary>The exclusive end of the offsets known to be committed.</summary>
@@ -139,6 +148,7 @@ internal sealed class ReplicatedLog
                 // The entry has not been applied yet, because it did not go through Propose. It came from the leader,
                 // or is a no-op or configuration entry that the Raft core created.
                 var freesTheLog = FreesTheLog(entry.Kind, entry.PayloadSpan, entry.BaseOffset);
+                IsTrimmedWhole = false;
                 if (
                     _log.ShouldRollBefore(
                         entry.PayloadLength,
@@ -344,7 +354,7 @@ internal sealed class ReplicatedLog
     /// True if the entry trims the whole log, and the log is at least as large as the snapshot that would replace it.
     /// </summary>
     private bool FreesTheLog(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset) =>
-        _state.TrimsWholeLog(kind, payload, endOffset) && _log.Bytes >= _state.SnapshotBytes;
+        (IsTrimmedWhole || _state.TrimsWholeLog(kind, payload, endOffset)) && _log.Bytes >= _state.SnapshotBytes;
 
     private static long? TimestampOf(EntryKind kind, ReadOnlySpan<byte> payload) =>
         kind == EntryKind.Data ? new RecordBatchHeader(payload).MaxTimestamp : null;

@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Replicas;
 
@@ -19,6 +20,9 @@ internal sealed class TrimNotices(RaftNode node, RaftMembers members, MessageSen
 
     /// <summary>The log start offset that the current leader has announced to this replica; 0 for none.</summary>
     internal Offset LogStartOffset => InCurrentTerm(_announced);
+
+    /// <summary>True if the announced trim deletes every record that the log has, or would get next.</summary>
+    internal bool Covers(PartitionLog log) => LogStartOffset >= log.EndOffset && LogStartOffset > log.FirstOffset;
 
     /// <summary>On a leader, announces the log start offset to the members that lack space, including itself.</summary>
     /// <param name="committed">The offset that committed trims have set.</param>

@@ -10,6 +10,12 @@ public sealed class FreeSpaceTests
     private const long MinimumBytes = VolumeBytes / 20;
     private const int RecordBytes = 50_000;
 
+    private static readonly ReplicationOptions Options = new()
+    {
+        FreeDiskBytesMin = MinimumBytes,
+        TuneRaft = static raft => raft with { MaxAppendBytes = 2 * RecordBytes },
+    };
+
     private static readonly PartitionSettings SmallSegments = new() { SegmentBytes = 100_000, RetentionMs = -1 };
 
     [Theory]
@@ -62,6 +68,33 @@ public sealed class FreeSpaceTests
         cluster.RunUntil(() => cluster[3].Partition().Replica.Store.FirstOffset.Value >= 6, 5000, "the deletion");
     }
 
+    /// <summary>The trim cannot commit without the full follower, whose only segment it must first delete.</summary>
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    [InlineData(2, false)]
+    public void A_lagging_full_follower_is_freed_while_another_broker_is_down(int down, bool isTrim)
+    {
+        using var cluster = LedByBrokerOne(new() { RetentionMs = -1 });
+        Write(cluster, records: 40);
+        LeaveFree(cluster, MinimumBytes / 4, 3);
+        Write(cluster, records: 200);
+        cluster.Run(300);
+        cluster[down].Kill(isNoticed: true);
+        cluster.Run(5000);
+        var leader = cluster[3 - down].Partition();
+
+        if (isTrim)
+            _ = leader.TrimAsync(new Offset(-1));
+        else
+            leader.Configure(new() { RetentionMs = 1 });
+
+        cluster.RunUntil(() => leader.Status.LogStartOffset.Value == 240, 30_000, "the trim's commit");
+        cluster.Run(2000);
+        Write(cluster, records: 1);
+    }
+
     [Fact]
     public void A_shorter_retention_applies_within_seconds_while_only_followers_are_full()
     {
@@ -99,7 +132,7 @@ public sealed class FreeSpaceTests
 
     private static ReplicationTestCluster LedByBrokerOne(PartitionSettings settings, int nodes = 3)
     {
-        var cluster = new ReplicationTestCluster(nodes, new ReplicationOptions { FreeDiskBytesMin = MinimumBytes });
+        var cluster = new ReplicationTestCluster(nodes, Options);
         foreach (var node in cluster.Nodes)
         {
             using var ballast = node.Disk.Open("ballast", Storage.Disks.DiskOpenMode.CreateNew);

@@ -48,7 +48,8 @@ internal sealed class WriteBacklog(
             return false;
 
         // The leader stops sending after the next heartbeat, but a replica that catches up can fill a disk sooner.
-        var isCatchingUp = entries[^1].LastIndex <= leaderCommit;
+        // Entries that let the replica delete its log are exempt.
+        var isCatchingUp = entries[^1].LastIndex <= leaderCommit && !log.IsTrimmedWhole;
         if (isCatchingUp && !(node.IsVoter ? admission.IsAboveCritical : admission.Level == SpaceLevel.Sufficient))
             return false;
         admission.UseSpace(bytes);
