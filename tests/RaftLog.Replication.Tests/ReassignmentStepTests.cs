@@ -106,7 +106,7 @@ public sealed class ReassignmentStepTests
             [Member(1), Member(5), Witness(4)],
             Member(1),
             isCaughtUp: m => m.IsWitness,
-            isUnreachable: m => m == Witness(3)
+            isUnavailable: m => m == Witness(3)
         );
 
         Assert.Equal([Member(1), Member(2), Witness(4)], step.Change!.TargetFrom(configuration)!.Voters);
@@ -146,7 +146,7 @@ public sealed class ReassignmentStepTests
             Member(1),
             _ => true,
             m => m.Node.Value != 2,
-            isUnreachable: m => m.Node.Value == 2
+            isUnavailable: m => m.Node.Value == 2
         );
         var replaced = ReassignmentStep.Next(
             configuration,
@@ -154,7 +154,7 @@ public sealed class ReassignmentStepTests
             Member(1),
             _ => true,
             m => m.Node.Value != 2,
-            isUnreachable: m => m.Node.Value == 2
+            isUnavailable: m => m.Node.Value == 2
         );
 
         Assert.Equal(ReassignmentStepKind.CatchUp, raised.Kind);

@@ -79,7 +79,8 @@ internal sealed class PartitionTrims(
         return TrimCommand.ToBytes(logStart);
     }
 
-    internal void Ticked() => notices.Ticked(state.LogStartOffset, state.PendingLogStartOffset);
+    internal void Ticked() =>
+        notices.Ticked(Offset.Max(state.LogStartOffset, VerifiedEnd), state.PendingLogStartOffset);
 
     public void PostDropSegments() => pump.Post(DropSegments);
 

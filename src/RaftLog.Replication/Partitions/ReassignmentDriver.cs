@@ -82,7 +82,7 @@ internal sealed class ReassignmentDriver(
             node.Self(),
             IsCaughtUp,
             IsHealthy,
-            IsUnreachable,
+            IsUnavailable,
             partition.ReassignmentReplicaCount
         );
     }
@@ -107,8 +107,10 @@ internal sealed class ReassignmentDriver(
         && progress.IsHealthy
         && liveness.IsConnected(member.Node);
 
-    private bool IsUnreachable(Member member) =>
-        node.TryGetProgress(member.Node, out var progress) && progress.IsUnreachable;
+    /// <summary>A full replica that has fallen behind is as unable to catch up as one that is down.</summary>
+    private bool IsUnavailable(Member member) =>
+        node.TryGetProgress(member.Node, out var progress)
+        && progress is { IsUnreachable: true } or { LacksSpace: true, IsHealthy: false };
 
     private void SetInProgress(bool isInProgress)
     {

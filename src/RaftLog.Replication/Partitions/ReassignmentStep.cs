@@ -33,7 +33,7 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
     /// Whether the new voters may depend on a member; null for all. A step that would leave them without a quorum
     /// waits.
     /// </param>
-    /// <param name="isUnreachable">Whether a member is known to be down; null for none.</param>
+    /// <param name="isUnavailable">Whether a member is known to be down, or lags on a full disk; null for none.</param>
     /// <param name="replicaCount">
     /// The smaller of the old and new replication factors. A group with fewer voting replicas promotes each new replica
     /// as soon as it has caught up, so that a broker that stays down does not keep the others out of the ISR.
@@ -44,12 +44,12 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
         Member self,
         Func<Member, bool> isCaughtUp,
         Func<Member, bool>? isHealthy = null,
-        Func<Member, bool>? isUnreachable = null,
+        Func<Member, bool>? isUnavailable = null,
         int replicaCount = 0
     )
     {
         bool IsHealthy(Member member) => member == self || isHealthy?.Invoke(member) != false;
-        var step = Plan(current, target, self, isCaughtUp, isUnreachable ?? (static _ => false), replicaCount);
+        var step = Plan(current, target, self, isCaughtUp, isUnavailable ?? (static _ => false), replicaCount);
         if (step.Change?.KeepsQuorum(current, IsHealthy) == false)
             return new(ReassignmentStepKind.CatchUp)
             {
@@ -75,7 +75,7 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
         IReadOnlyList<Member>? target,
         Member self,
         Func<Member, bool> isCaughtUp,
-        Func<Member, bool> isUnreachable,
+        Func<Member, bool> isUnavailable,
         int replicaCount
     )
     {
@@ -85,7 +85,7 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
                 : Propose(remove: [.. current.Learners.Select(m => m.Node)]);
 
         if (
-            !CanKeepWitness(current, target, isUnreachable) && PlanWitnessStep(current, target, isCaughtUp) is { } first
+            !CanKeepWitness(current, target, isUnavailable) && PlanWitnessStep(current, target, isCaughtUp) is { } first
         )
             return first;
 
@@ -100,7 +100,7 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
             .Where(m => m != self)
             .ToList();
         if (wrong.Count > 0 && current.Voters.Any(v => !wrong.Contains(v)))
-            return Remove(current, target, wrong, isUnreachable);
+            return Remove(current, target, wrong, isUnavailable);
         var newcomers = target.Where(t => current.Find(t.Node) is null).ToList();
         if (newcomers.Count > 0)
             return Propose(addLearners: newcomers);
@@ -127,10 +127,10 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
     private static bool CanKeepWitness(
         RaftConfiguration current,
         IReadOnlyList<Member> target,
-        Func<Member, bool> isUnreachable
+        Func<Member, bool> isUnavailable
     ) =>
         target.Any(t => !t.IsWitness && current.Voters.All(v => v.Node != t.Node))
-        && current.Voters.Any(v => v.IsWitness && !isUnreachable(v) && target.All(t => t.Node != v.Node));
+        && current.Voters.Any(v => v.IsWitness && !isUnavailable(v) && target.All(t => t.Node != v.Node));
 
     /// <summary>
     /// Returns the next step in adding a new witness and removing the old witness; null if none is needed or possible
@@ -165,7 +165,7 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
     }
 
     /// <summary>
-    /// Removes members. If the remaining voters would have no quorum, also removes unreachable voters that are not in
+    /// Removes members. If the remaining voters would have no quorum, also removes unavailable voters that are not in
     /// the target. With two full replicas and a witness, that extra removal is needed as soon as one full replica is
     /// lost.
     /// </summary>
@@ -173,17 +173,17 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
         RaftConfiguration current,
         IReadOnlyList<Member> target,
         List<Member> leaving,
-        Func<Member, bool> isUnreachable
+        Func<Member, bool> isUnavailable
     )
     {
         var change = new RaftConfigurationChange { Remove = [.. leaving.Select(m => m.Node)] };
-        return change.KeepsQuorum(current, voter => !isUnreachable(voter))
+        return change.KeepsQuorum(current, voter => !isUnavailable(voter))
             ? new(ReassignmentStepKind.Change, change)
             : Propose(
                 remove:
                 [
                     .. leaving
-                        .Union(current.Voters.Where(v => !target.Contains(v) && isUnreachable(v)))
+                        .Union(current.Voters.Where(v => !target.Contains(v) && isUnavailable(v)))
                         .Select(m => m.Node),
                 ]
             );

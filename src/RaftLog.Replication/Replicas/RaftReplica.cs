@@ -163,6 +163,7 @@ internal sealed partial class RaftReplica : ILogAppender, IRepairActions, ILogOb
         && !Node.IsSuspect
         && !_services.Space.IsFull(Node.SelfId)
         && Log is { KnowsHighWatermark: true, IsBeingReplaced: false }
+        && !MissingSegments.StartsLate
         && !Compaction.HasMissedCompaction;
 
     /// <summary>The number of messages waiting for the term and vote to become durable.</summary>

@@ -5,8 +5,8 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
-/// Lets a replica without disk space delete trimmed segments before it has written the trim entry, which may be queued
-/// behind records that do not fit (ADR 0042). Used only on the pump.
+/// Lets a replica without disk space delete trimmed or evicted segments before it has written that entry, which may be
+/// queued behind records that do not fit (ADR 0042). Used only on the pump.
 /// </summary>
 /// <remarks>
 /// The leader also announces a trim that has failed to commit for an interval. That is safe because a trim covers only
@@ -25,7 +25,7 @@ internal sealed class TrimNotices(RaftNode node, RaftMembers members, MessageSen
     internal bool Covers(PartitionLog log) => LogStartOffset >= log.EndOffset && LogStartOffset > log.FirstOffset;
 
     /// <summary>On a leader, announces the log start offset to the members that lack space, including itself.</summary>
-    /// <param name="committed">The offset that committed trims have set.</param>
+    /// <param name="committed">The offset that committed trims and evictions have set.</param>
     /// <param name="appended">The offset once every trim in the log is committed.</param>
     internal void Ticked(Offset committed, Offset appended)
     {

@@ -130,7 +130,24 @@ public sealed class FreeSpaceTests
         cluster.RunUntil(() => cluster[4].Partition().Replica.Node.IsVoter, 10_000, "the promotion");
     }
 
-    private static ReplicationTestCluster LedByBrokerOne(PartitionSettings settings, int nodes = 3)
+    [Fact]
+    public void A_replica_moves_from_a_full_broker_to_the_broker_of_its_witness()
+    {
+        using var cluster = LedByBrokerOne(SmallSegments, hasWitness: true);
+        LeaveFree(cluster, MinimumBytes - 1, 2);
+        Write(cluster, records: 4);
+        cluster.OpenOn(3);
+
+        cluster[1].Partition().SetTarget([cluster[1].Member, cluster[3].Member]);
+
+        cluster.RunUntil(() => cluster[3].Partition().Status.HighWatermark.Value == 4, 60_000, "the copy");
+    }
+
+    private static ReplicationTestCluster LedByBrokerOne(
+        PartitionSettings settings,
+        int nodes = 3,
+        bool hasWitness = false
+    )
     {
         var cluster = new ReplicationTestCluster(nodes, Options);
         foreach (var node in cluster.Nodes)
@@ -140,7 +157,10 @@ public sealed class FreeSpaceTests
         }
 
         cluster.Run(300);
-        cluster.Open(0, settings, 1, 2, 3);
+        if (hasWitness)
+            cluster.OpenWithWitness(0, settings);
+        else
+            cluster.Open(0, settings, 1, 2, 3);
         cluster.RunUntil(() => cluster[1].Partition().Status.CanServe, 300, "a leader");
         return cluster;
     }
