@@ -128,7 +128,9 @@ internal sealed class PartitionTrims(
             _settled = current;
     }
 
-    /// <summary>Deletes the segments that waited for a flush or a notice. Called at the end of each pump round.</summary>
+    /// <summary>
+    /// Deletes the segments that waited for a flush or a notice. Called at the end of each pump round.
+    /// </summary>
     internal void RoundEnded()
     {
         if ((_isDeletionPending || notices.LogStartOffset > _log.FirstOffset) && !log.IsStopped)

@@ -47,6 +47,7 @@ internal sealed class ClientConnection
     private int _frameChargedBytes;
     private int _closeReason = -1;
     private volatile bool _awaitsMemory;
+    private volatile bool _isDrainPostponed;
 
     internal ClientConnection(ConnectionContext transport, ClientIdentity client, ConnectionServices services)
     {
@@ -123,9 +124,15 @@ internal sealed class ClientConnection
         _transport.Abort();
     }
 
-    /// <summary>Lets in-flight requests finish, then closes.</summary>
+    /// <summary>
+    /// Lets in-flight requests finish, then closes. A client that may hang keeps its connection until the hang timeout,
+    /// because an earlier disconnect would not wake it.
+    /// </summary>
     internal void Drain()
     {
+        _isDrainPostponed = MayHang;
+        if (_isDrainPostponed)
+            return;
         End(ConnectionCloseReason.Drained);
         _responses.CompleteEarly();
     }
@@ -142,6 +149,8 @@ internal sealed class ClientConnection
     /// <summary>Closes the connection if the client has exceeded a timeout. Thread-safe.</summary>
     internal void CheckTimeouts()
     {
+        if (_isDrainPostponed)
+            Drain();
         var options = _services.Options;
         var frameStarted = Interlocked.Read(ref _frameStartedTimestamp);
         if (Client.Sasl is { } authenticator && authenticator.UnauthenticatedTime > options.AuthenticationTimeout)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -13,11 +14,7 @@ public sealed class HangingProducerTests
     public async Task After_a_restart_only_a_producer_that_is_silent_after_AddOffsetsToTxn_is_disconnected()
     {
         await using var cluster = await TransactionCluster.StartAsync(3);
-        var coordinator = await cluster.CoordinatorAsync();
-        var restarted = (coordinator % 3) + 1;
-        await cluster.Nodes.StopAsync(restarted);
-        await TestCluster.EventuallyAsync(() => cluster.Nodes.Image(coordinator).Brokers[restarted].IsFenced);
-        await cluster.StartBrokerAsync(restarted);
+        await RestartAnotherBrokerAsync(cluster);
 
         using var active = await AddOffsetsAsync(cluster, "active");
         await active.RoundTripAsync(ApiKey.FindCoordinator, TransactionRequests.Find("active"), 4);
@@ -25,6 +22,32 @@ public sealed class HangingProducerTests
 
         await silent.AssertClosedAsync();
         await active.RoundTripAsync(ApiKey.FindCoordinator, TransactionRequests.Find("active"), 4);
+    }
+
+    [Fact]
+    public async Task A_stopping_coordinator_does_not_disconnect_such_a_producer_before_it_can_be_woken()
+    {
+        await using var cluster = await TransactionCluster.StartAsync(3);
+        await RestartAnotherBrokerAsync(cluster);
+        using var warmUp = await AddOffsetsAsync(cluster, "warm-up");
+        var clock = Stopwatch.StartNew();
+        using var silent = await AddOffsetsAsync(cluster, "silent");
+
+        var stopping = cluster.Nodes[await cluster.CoordinatorAsync()].StopAsync(TestCluster.WaitTimeout);
+        await silent.AssertClosedAsync();
+
+        // Only a lower bound, which a slow machine cannot break.
+        Assert.True(clock.Elapsed > TimeSpan.FromSeconds(1.9), $"Disconnected after {clock.Elapsed}.");
+        await stopping;
+    }
+
+    private static async Task RestartAnotherBrokerAsync(TransactionCluster cluster)
+    {
+        var coordinator = await cluster.CoordinatorAsync();
+        var restarted = (coordinator % 3) + 1;
+        await cluster.Nodes.StopAsync(restarted);
+        await TestCluster.EventuallyAsync(() => cluster.Nodes.Image(coordinator).Brokers[restarted].IsFenced);
+        await cluster.StartBrokerAsync(restarted);
     }
 
     /// <summary>Returns a connection whose last request was a successful AddOffsetsToTxn.</summary>
