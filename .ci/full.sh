@@ -28,6 +28,7 @@ part_simulator() {
   run "clusters" "$simulator" ci --draw "$seed" --events 10000000
   for regression in 90 766 933 823549750; do run "share groups, seed $regression" "$simulator" shares --seed $regression --events 10000; done
   run "share groups" "$simulator" shares --seeds "$seed..$((seed + 999))" --events 10000
+  run "full disks" "$simulator" disks --seeds "$seed..$((seed + 299))"
   run "backups" "$simulator" backups --seeds "$seed..$((seed + 999))"
   run "tiering" "$simulator" --seeds 10000000000000000..10000000000000999
 }
@@ -79,6 +80,7 @@ part_storage() {
   chaos "power cuts under mixed load" power-cuts --cuts 30 --seed "$seed"
   run "power cuts find planted bugs" dotnet run -c Release --no-build --project tests/RaftLog.BugBank -- chaos
   chaos "a full disk" disk-full
+  run "full disks in a cluster" bash tests/programs/full-disks.sh "$broker" "$cli"
   chaos "disk faults in a cluster" disk-faults
   chaos "a slow disk and a hung disk" slow-disk
   chaos "memory" memory --seconds 20

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the raftlog commands of the operations manual that the runbook suites do not: users, ACLs, quotas, features, a
-# rolling restart, and the recovery from a lost majority.
+# rolling restart, and the recovery from a lost only replica and from a lost majority.
 #   tests/programs/manual.sh BROKER CLI
 set -u
 broker=$(realpath "${1:?usage: manual.sh BROKER CLI}") cli=$(realpath "${2:?name the CLI: raftlog}")
@@ -58,6 +58,14 @@ check "only the consumer's ACLs remain" soon gives '[.items[].principal] | uniqu
 check "quotas.md" follow security/quotas.md quota
 check "upgrading.md" follow upgrading.md "cluster features"
 check "maintenance.md" restart_all
+
+require "a topic has its only replica on broker 3" eval 'raftlog topic create clicks -p 1 -r 1 && raftlog partition reassign clicks-0 --to 3'
+crash broker-3
+rm -r data-3
+require "broker 3 starts without its data" start_nodes 3
+check "runbook.md: the partition restarts empty" soon follow runbook.md "partition elect-leader"
+check "the cluster is healthy again" raftlog cluster health --wait
+require "the topic is deleted" raftlog topic delete clicks
 
 # Broker 2 loses its disk, and broker 3 is never replaced.
 crash broker-{1,2,3}

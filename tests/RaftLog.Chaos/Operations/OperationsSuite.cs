@@ -4,7 +4,7 @@ namespace RaftLog.Chaos.Operations;
 
 /// <summary>
 /// Runs the commands of docs/operating/runbook.md verbatim, under load from idempotent producers and a consumer group.
-/// Once the cluster has three brokers, each broker is killed once after every section, and the others must keep
+/// While the cluster has three brokers, each broker is killed once after every section, and the others must keep
 /// serving.
 /// </summary>
 /// <param name="broker">The executable.</param>
@@ -15,6 +15,7 @@ namespace RaftLog.Chaos.Operations;
 internal sealed class OperationsSuite(string broker, string? cli, string page, double slack, Verdict verdict)
 {
     private const string FirstOfOne = "One broker";
+    private const string BackToOne = "From three brokers to one";
 
     private readonly TimeSpan _failoverMax = TimeSpan.FromSeconds(60) * slack;
 
@@ -30,7 +31,9 @@ internal sealed class OperationsSuite(string broker, string? cli, string page, d
             {
                 if (!await cluster.RunAsync(section, commands))
                     return;
-                if (customers is not null && !await SurviveAsync(cluster, customers, section))
+                if (section == BackToOne)
+                    verdict.Check($"{section}: the clients are at work", customers?.AreAtWork() == true, "");
+                else if (customers is not null && !await SurviveAsync(cluster, customers, section))
                     return;
                 if (section != FirstOfOne)
                     continue;
