@@ -34,7 +34,11 @@ public final class OrderCounter {
             }
         });
         streams.setGlobalStateRestoreListener(new RestoreReporter());
-        Runtime.getRuntime().addShutdownHook(new Thread(streams::close));
+        // close() can return, and the JVM halt, before the listener has printed the last state.
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+            streams.close();
+            System.out.println("state " + streams.state());
+        }));
         streams.start();
         failed.await();
         System.exit(1);
