@@ -89,16 +89,5 @@ internal sealed class ReplicaCompactionTracker(
         && progress is { LostAcknowledgedTail: true } or { IsSuspect: true, IsInSync: false };
 
     private void Send(RaftMessageKind kind, Member to, Offset end) =>
-        hardState.SendOrHold(
-            new RaftMessage
-            {
-                Kind = kind,
-                From = node.SelfId,
-                FromReplica = node.ReplicaUuid,
-                To = to.Node,
-                ToReplica = to.ReplicaUuid,
-                Term = node.Term,
-                CleanedEnd = end,
-            }
-        );
+        hardState.SendOrHold(MessageEnvelope.Of(kind, node, to) with { CleanedEnd = end });
 }

@@ -57,16 +57,5 @@ internal sealed class TrimNotices(RaftNode node, RaftMembers members, MessageSen
     private Offset InCurrentTerm((Term Term, Offset Start) trim) => trim.Term == node.Term ? trim.Start : Offset.Zero;
 
     private void Send(Member to, Offset start) =>
-        sender.Send(
-            new RaftMessage
-            {
-                Kind = RaftMessageKind.TrimNotice,
-                From = node.SelfId,
-                FromReplica = node.ReplicaUuid,
-                To = to.Node,
-                ToReplica = to.ReplicaUuid,
-                Term = node.Term,
-                LogStartOffset = start,
-            }
-        );
+        sender.Send(MessageEnvelope.Of(RaftMessageKind.TrimNotice, node, to) with { LogStartOffset = start });
 }

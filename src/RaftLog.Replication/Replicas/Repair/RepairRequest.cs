@@ -37,13 +37,8 @@ internal readonly record struct RepairRequest(
     /// message as stale.
     /// </summary>
     internal static RaftMessage Envelope(RaftMessageKind kind, RaftNode sender, Member to, long sequence) =>
-        new()
+        MessageEnvelope.Of(kind, sender, to) with
         {
-            Kind = kind,
-            From = sender.SelfId,
-            FromReplica = sender.ReplicaUuid,
-            To = to.Node,
-            ToReplica = to.ReplicaUuid,
             Term = Term.Zero,
             Sequence = sequence,
         };
