@@ -15,7 +15,7 @@ internal static class StorageKeys
                 new Size(0, 1L << 50),
                 o => o.MinFreeDisk,
                 (o, v) => o.MinFreeDisk = v,
-                "With less free space than this, the broker rejects produce requests with a retriable error until there is room again. The limit is never more than 5 % of the filesystem. The same amount, up to 64 MiB, is preallocated for freeing a full disk."
+                "A disk with less free space than this is full. A partition that cannot commit without a full disk rejects produce requests with a retriable error until there is room again. The limit is never more than 5 % of the filesystem. The same amount, up to 64 MiB, is preallocated for freeing a full disk."
             ),
             Key(
                 "slowDiskThreshold",
