@@ -40,6 +40,16 @@ internal static class Records
         await producer.FlushAsync(TestContext.Current.CancellationToken);
     }
 
+    /// <summary>Sends orders whose key is the first letter of their value.</summary>
+    internal static async Task SendKeyedAsync(this EmbeddedBroker broker, params IEnumerable<string> values)
+    {
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+        await using var producer = client.CreateProducer<string, string>();
+        foreach (var value in values)
+            await producer.EnqueueAsync("orders", value[..1], value, ct: TestContext.Current.CancellationToken);
+        await producer.FlushAsync(TestContext.Current.CancellationToken);
+    }
+
     /// <summary>
     /// The committed offset of the group <c>billing</c> in partition 0 of <c>orders</c>; -1 if there is none.
     /// </summary>

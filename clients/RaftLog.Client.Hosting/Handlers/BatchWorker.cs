@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
+using RaftLog.Client.Consuming;
 using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
 
 namespace RaftLog.Client.Hosting.Handlers;
@@ -156,7 +157,7 @@ internal sealed class BatchWorker<TKey, TValue>(
     {
         if (records is [var only])
         {
-            await worker.HandleAsync(only, stopOrRevoke).ConfigureAwait(false);
+            await worker.HandleAsync(only, new Delay(worker.Time, stopOrRevoke), stopOrRevoke).ConfigureAwait(false);
             Consumer.Acknowledge(only);
         }
         else if (await TryAsync(records, stopOrRevoke).ConfigureAwait(false) is not null)
@@ -173,7 +174,9 @@ internal sealed class BatchWorker<TKey, TValue>(
 
     private async Task RetryAsync(RawRecord record, Failure failure, CancellationToken stopOrRevoke)
     {
-        await worker.RetryAsync(record, failure, stopOrRevoke).ConfigureAwait(false);
+        await worker
+            .RetryAsync(record, failure, new Delay(worker.Time, stopOrRevoke), stopOrRevoke)
+            .ConfigureAwait(false);
         Consumer.Acknowledge(record);
     }
 
@@ -203,4 +206,10 @@ internal sealed class BatchWorker<TKey, TValue>(
         await handler.Pipeline.RunAsync(batching.Call, records, records, attempt: 1, ct).ConfigureAwait(false);
 
     private static TopicPartition PartitionOf(RawRecord record) => new(record.Topic, record.Partition);
+
+    /// <summary>A recovery has no worker to release, so it only waits.</summary>
+    private sealed class Delay(TimeProvider time, CancellationToken stopOrRevoke) : IRetryWaiter
+    {
+        public Task WaitAsync(TimeSpan backoff) => Task.Delay(backoff, time, stopOrRevoke);
+    }
 }

@@ -91,7 +91,12 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
         try
         {
             var running = _batchWorker?.RunAsync(stopping)
-                ?? _consumer.RunAsync(_worker.HandleAsync, Options.Processing, stopping);
+                ?? _consumer.RunHandlerAsync(
+                    _worker.HandleAsync,
+                    Options.Processing,
+                    stopping,
+                    _worker.ShutdownTimeout
+                );
             await running.ConfigureAwait(false);
         }
         catch (RaftLogException e) when (_worker.Stage.Source is { } retry)

@@ -95,6 +95,7 @@ internal sealed class OutputCommitter(
             try
             {
                 var isIdle = !await TryCommitAsync(ct).ConfigureAwait(false);
+                flow.Queues?.Refresh(); // the output buffer may have room again
                 (_failures, backoff) = (0, null);
                 status.ClearCommitFailure(this);
                 _progress.Set();

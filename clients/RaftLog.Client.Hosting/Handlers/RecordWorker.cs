@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Client.Consuming;
 using RaftLog.Client.Hosting.ExactlyOnce;
 using RaftLog.Client.Hosting.Health;
 using RaftLog.Client.Processing;
@@ -37,11 +38,12 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
     private ILogger Log => handler.Log;
 
     /// <param name="record">The record.</param>
+    /// <param name="waiter">Waits between attempts.</param>
     /// <param name="stopping">
-    /// Cancelled when consumption stops, for example at shutdown. Prevents further attempts.
+    /// Cancelled when consumption stops, for example at shutdown. A failure then ends the attempts.
     /// </param>
     /// <exception cref="OperationCanceledException">The record was not processed.</exception>
-    internal async ValueTask HandleAsync(RawRecord record, CancellationToken stopping)
+    internal async ValueTask HandleAsync(RawRecord record, IRetryWaiter waiter, CancellationToken stopping)
     {
         if (stage.Source is not null || Committer is { IsBehind: true })
         {
@@ -52,7 +54,7 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
         }
 
         if (await TryAsync(record, attempt: 1, stopping).ConfigureAwait(false) is { } failure)
-            await RetryAsync(record, failure, stopping).ConfigureAwait(false);
+            await RetryAsync(record, failure, waiter, stopping).ConfigureAwait(false);
         Status.ClearConsumeFailure();
     }
 
@@ -88,7 +90,7 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
     }
 
     /// <summary>Continues after a failed first attempt, until the record is done.</summary>
-    internal async Task RetryAsync(RawRecord record, Failure failure, CancellationToken stopping)
+    internal async Task RetryAsync(RawRecord record, Failure failure, IRetryWaiter waiter, CancellationToken stopping)
     {
         using var stopOrRevoke = StopOrRevoke(record, stopping);
         var (partition, ct) = (new TopicPartition(record.Topic, record.Partition), stopOrRevoke.Token);
@@ -108,11 +110,11 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
                 retries[rule] = retry;
                 if (
                     retry.Failures >= (rule.AttemptsMax ?? Options.AttemptsMax)
-                    && await TryGiveUpAsync(record, failure, rule, attempt, ct).ConfigureAwait(false)
+                    && await TryGiveUpAsync(record, failure, rule, attempt, waiter).ConfigureAwait(false)
                 )
                     return;
                 HandlerLog.TriesAgain(Log, failure.Reason, Status.Handler, partition, record.Offset, attempt);
-                await Task.Delay(retry.Pauses.Next(), Time, ct).ConfigureAwait(false);
+                await waiter.WaitAsync(retry.Pauses.Next()).ConfigureAwait(false);
                 if (await TryAsync(record, attempt + 1, ct).ConfigureAwait(false) is not { } next)
                     return;
                 failure = next;
@@ -159,7 +161,7 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
         Failure failure,
         RetryRule rule,
         int attempt,
-        CancellationToken ct
+        IRetryWaiter waiter
     )
     {
         var (partition, reason) = (new TopicPartition(record.Topic, record.Partition), failure.Reason);
@@ -179,7 +181,7 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
             return true;
         }
 
-        await WriteAsync(record, FailedRecords.CopyOf(record, topic, reason, attempt), ct).ConfigureAwait(false);
+        await WriteAsync(record, FailedRecords.CopyOf(record, topic, reason, attempt), waiter).ConfigureAwait(false);
         if (retryTopic is not null)
             HandlerLog.MovesToRetryTopic(Log, reason, Status.Handler, partition, record.Offset, attempt, topic);
         else if (Committer is not null)
@@ -205,7 +207,7 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
     }
 
     /// <summary>Writes a failed record's copy, or adds it to the transaction that commits the record.</summary>
-    private async Task WriteAsync(RawRecord record, OutputRecord copy, CancellationToken stopOrRevoke)
+    private async Task WriteAsync(RawRecord record, OutputRecord copy, IRetryWaiter waiter)
     {
         if (Committer is not null)
         {
@@ -226,7 +228,7 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
             {
                 Status.SetStalled(partition, record.Offset, $"cannot be written to {copy.Topic}: {e.Message}");
                 HandlerLog.CannotBury(Log, e, Status.Handler, partition, record.Offset, copy.Topic);
-                await Task.Delay(backoff.Next(), Time, stopOrRevoke).ConfigureAwait(false);
+                await waiter.WaitAsync(backoff.Next()).ConfigureAwait(false);
             }
         }
     }

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Consuming;
 
@@ -17,9 +16,6 @@ namespace RaftLog.Client;
 /// <typeparam name="TValue">The type of the values.</typeparam>
 public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TValue>
 {
-    /// <summary>The estimated memory overhead of a queued record, excluding its key and value.</summary>
-    private const int QueuedRecordBytes = 128;
-
     private readonly ConsumerFlow _flow;
     private readonly IDeserializer<TKey> _keys;
     private readonly IDeserializer<TValue> _values;
@@ -48,15 +44,6 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
 
     /// <summary>Exposed for exactly-once handlers, which commit offsets in their own transactions.</summary>
     internal ConsumerFlow Flow => _flow;
-
-    /// <summary>Notifies an exactly-once host each time <see cref="RunAsync"/> finishes a record.</summary>
-    internal Action? OnFinished { get; set; }
-
-    /// <summary>
-    /// Returns true while the output buffer of an exactly-once handler is full. Records that follow an unfinished
-    /// record must then wait.
-    /// </summary>
-    internal Func<bool>? IsBackpressured { get; set; }
 
     /// <summary>Set for the consumer of a retry topic.</summary>
     internal DueTimes? DueTimes { get; set; }
@@ -166,40 +153,6 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     }
 
     /// <summary>
-    /// Calls a handler for each record, concurrently. A record is acknowledged when the handler returns, or by
-    /// <see cref="Acknowledge"/> with <see cref="AckMode.Explicit"/>. Offsets are committed up to the first
-    /// unacknowledged record. Runs until <paramref name="ct"/> is cancelled or an exception occurs.
-    /// </summary>
-    /// <param name="handler">
-    /// Processes one record. If it throws, this method stops dispatching, waits for running calls, and rethrows. A
-    /// later call redelivers the record.
-    /// </param>
-    /// <param name="options">Ordering and concurrency; null for 16 concurrent records, ordered per key.</param>
-    /// <param name="ct">Stops reading. Also passed to the handler.</param>
-    /// <exception cref="RaftLogException">
-    /// The group rejected this consumer, or reading kept failing for the whole call timeout.
-    /// </exception>
-    /// <exception cref="RecordFormatException">
-    /// A record cannot be deserialized. All earlier records of its partition were delivered, and a later call retries
-    /// the same record.
-    /// </exception>
-    /// <exception cref="InvalidOffsetException">
-    /// An offset is missing or out of range, and the options forbid a reset.
-    /// </exception>
-    public async Task RunAsync(
-        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler,
-        ProcessingOptions? options = null,
-        CancellationToken ct = default
-    )
-    {
-        ArgumentNullException.ThrowIfNull(handler);
-        options ??= new ProcessingOptions();
-        options.Check();
-        while (true)
-            await RunWorkersAsync(handler, options, ct).ConfigureAwait(false);
-    }
-
-    /// <summary>
     /// Marks a record as processed. With <see cref="AckMode.Explicit"/>, call it for every record, in any order.
     /// Records of partitions that are no longer assigned are ignored.
     /// </summary>
@@ -260,7 +213,9 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     /// </summary>
     /// <remarks>
     /// The next commit stores the new position, except after a seek to <see cref="RecordFormatException.Offset"/> + 1
-    /// with <see cref="AckMode.Explicit"/>: the earlier records must still be acknowledged.
+    /// with <see cref="AckMode.Explicit"/>: the earlier records must still be acknowledged. During
+    /// <see cref="RunAsync"/>, a seek to the offset of a started record, or just past it, skips no queued record: the
+    /// partition continues at the first of them, so later records can repeat.
     /// </remarks>
     /// <param name="topic">The topic.</param>
     /// <param name="position">The new position. Partitions that it does not name are unchanged.</param>
@@ -317,176 +272,5 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     /// <summary>Stops without notifying the group, like a process crash.</summary>
     internal Task AbandonAsync() => _flow.AbandonAsync();
 
-    /// <summary>
-    /// Dispatches records to the workers until cancellation or a failure. Returns normally in one case: the workers
-    /// were drained because a record could not be deserialized, and a revocation or seek has made that error obsolete.
-    /// </summary>
-    private async Task RunWorkersAsync(
-        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler,
-        ProcessingOptions options,
-        CancellationToken ct
-    )
-    {
-        using var reading = _flow.BeginReading();
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        using var call = _flow.BeginCall(); // The workers inherit the AsyncLocal value that BeginCall sets.
-
-        // A hosted handler retries until it succeeds. Cancel it when reading fails, or this run would never end; the
-        // next run retries.
-        var workers = _isHosted
-            ? new HandlerWorkers<TKey, TValue>(handler, options, _flow.PollTimer, stop, stop.Token)
-            {
-                OnCapacity = _flow.Wake,
-                OnFinished = OnFinished,
-            }
-            : new HandlerWorkers<TKey, TValue>(
-                (record, token) => _telemetry.ProcessAsync(handler, record, token),
-                options,
-                _flow.PollTimer,
-                stop,
-                ct
-            )
-            {
-                OnCapacity = _flow.Wake,
-                IsExplicit = _isExplicit,
-            };
-        (_flow.DrainHandlers, _flow.OnResumed) = (workers.WaitForHandlersAsync, workers.Wake);
-        Exception? failure;
-        try
-        {
-            await DispatchAsync(workers, options.Ordering, stop.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // A handler failed, or the caller cancelled.
-        }
-        catch (RaftLogException e) when (_flow.Settings.Group.OnFailure is { } report)
-        {
-            report(e);
-            throw;
-        }
-        finally
-        {
-            failure = await workers.EndAsync().ConfigureAwait(false);
-            (_flow.DrainHandlers, _flow.OnResumed) = (null, null);
-        }
-
-        if (
-            _isExplicit
-            && !_hasAcknowledged
-            && failure is null
-            && _flow.Owned.Values.Any(static p => p.FetchState.HasUnfinished)
-        )
-            ConsumerLog.NothingAcknowledged(_log, _flow.Offsets.GroupId);
-        if (failure is not null)
-            ExceptionDispatchInfo.Throw(failure);
-        ct.ThrowIfCancellationRequested();
-    }
-
-    private async Task DispatchAsync(HandlerWorkers<TKey, TValue> workers, Ordering ordering, CancellationToken ct)
-    {
-        var decoder = NewDecoder(hashesKeys: true);
-        while (true)
-        {
-            var batch = await _flow.NextAsync(ct).ConfigureAwait(false);
-            var fetchState = batch.FetchState;
-            await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
-            var records = decoder.Decode(batch, out var failure);
-            if (failure is not null && !await TrySkipAsync(decoder, batch, failure, workers, ct).ConfigureAwait(false))
-                return;
-            var decoded = decoder.Of(fetchState.Partition.Id.Topic);
-            var keys = decoded.KeyHashes!; // KeyHashes is not null: the decoder was created with hashesKeys.
-
-            // The partitions of a topic get consecutive workers.
-            var partitionWorker =
-                (fetchState.Partition.Id.Topic.GetHashCode(StringComparison.Ordinal) & short.MaxValue)
-                + fetchState.Partition.Id.Partition;
-            for (var i = 0; i < records.Count && batch.IsCurrent; i++)
-            {
-                if (DueTimes?.TryDefer(fetchState, records[i].Offset, records[i].Timestamp) == true)
-                    break;
-                if (
-                    fetchState.Partition.IsPaused
-                    || !fetchState.TryBegin(records[i].Offset, _flow.Wake, alone: IsBackpressured?.Invoke() == true)
-                )
-                {
-                    if (_isExplicit && fetchState.IsFull)
-                        ReportStall(fetchState);
-                    fetchState.Rewind(records[i].Offset);
-                    break;
-                }
-
-                int? order = ordering switch
-                {
-                    Ordering.PerKey => keys[i],
-                    Ordering.PerPartition => partitionWorker,
-                    _ => null,
-                };
-                var bytes =
-                    ordering == Ordering.PerPartition && i == records.Count - 1
-                        ? decoded.Bytes + ((long)records.Count * QueuedRecordBytes)
-                        : 0;
-                while (!workers.TryAdd(records[i], fetchState, order, bytes) && batch.IsCurrent)
-                {
-                    var capacity = workers.NextFinished();
-                    if (workers.TryAdd(records[i], fetchState, order, bytes))
-                        break;
-                    await _flow.WaitAsync(capacity, ct).ConfigureAwait(false);
-                }
-
-                _telemetry.Consumed(fetchState.Partition.Id.Name, records: 1);
-                _flow.PollTimer.RecordProgress();
-                if (_flow.NeedsReconciliation)
-                    await _flow.ReconcileAsync(ct).ConfigureAwait(false);
-            }
-        }
-    }
-
-    /// <summary>Skips a malformed record, or throws. Returns false if its partition was revoked meanwhile.</summary>
-    private async Task<bool> TrySkipAsync(
-        ConsumerDecoder<TKey, TValue> decoder,
-        ReadyBatch batch,
-        RecordFormatException failure,
-        HandlerWorkers<TKey, TValue> workers,
-        CancellationToken ct
-    )
-    {
-        try
-        {
-            await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
-            return true;
-        }
-        catch (Exception e)
-        {
-            // The application may seek past this record, so finish the earlier records first. One of them may fail.
-            await _flow.WaitAsync(workers.DrainAsync(batch.FetchState), ct).ConfigureAwait(false);
-            ct.ThrowIfCancellationRequested();
-
-            // Do not report the error after a revocation. The revocation dropped the queued records, so a seek past the
-            // malformed record would commit their offsets although they were not processed.
-            if (batch.FetchState.IsEnded && e == failure)
-                return false;
-            throw;
-        }
-    }
-
-    /// <summary>
-    /// Logs once per <c>PartitionFetchState</c>, because an application that acknowledges slowly hits the limit
-    /// repeatedly.
-    /// </summary>
-    private void ReportStall(PartitionFetchState fetchState)
-    {
-        if (fetchState.IsStallReported)
-            return;
-        fetchState.IsStallReported = true;
-        ConsumerLog.StalledByUnacknowledged(
-            _log,
-            _flow.Offsets.GroupId,
-            fetchState.Partition.Id.Name,
-            fetchState.ProcessedOffset,
-            OffsetTracker.UnfinishedMax
-        );
-    }
-
-    private ConsumerDecoder<TKey, TValue> NewDecoder(bool hashesKeys = false) => new(_flow, _keys, _values, hashesKeys);
+    private ConsumerDecoder<TKey, TValue> NewDecoder(bool summarizes = false) => new(_flow, _keys, _values, summarizes);
 }

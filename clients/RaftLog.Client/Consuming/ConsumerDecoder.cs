@@ -7,7 +7,7 @@ internal sealed class ConsumerDecoder<TKey, TValue>(
     ConsumerFlow flow,
     IDeserializer<TKey> keys,
     IDeserializer<TValue> values,
-    bool hashesKeys
+    bool summarizes
 )
 {
     private readonly Dictionary<string, BatchDecoder<TKey, TValue>> _decoders = [];
@@ -15,9 +15,7 @@ internal sealed class ConsumerDecoder<TKey, TValue>(
     /// <summary>The record that last failed with a transient error.</summary>
     private (TopicPartition Partition, long Offset, long Since, Backoff Backoff)? _waiting;
 
-    /// <summary>
-    /// Returns a topic's decoder. The decoder holds the key hashes and the size of the last batch that it decoded.
-    /// </summary>
+    /// <summary>Returns a topic's decoder, which holds the summaries of the last batch that it decoded.</summary>
     internal BatchDecoder<TKey, TValue> Of(string topic)
     {
         if (_decoders.TryGetValue(topic, out var decoder))
@@ -26,7 +24,7 @@ internal sealed class ConsumerDecoder<TKey, TValue>(
         // ProcessingTimeMax limits the deserialization of one record, not of a whole batch.
         return _decoders[topic] = new BatchDecoder<TKey, TValue>(topic, keys, values)
         {
-            KeyHashes = hashesKeys ? [] : null,
+            Summaries = summarizes ? [] : null,
             OnProgress = flow.PollTimer.RecordProgress,
         };
     }

@@ -18,7 +18,7 @@ internal sealed class ConsumerFetcher(
 )
 {
     /// <summary>
-    /// The maximum fetch wait while a partition is left out because its worker queue is full. The wait is short,
+    /// The maximum fetch wait while a partition is left out because its queue is full. The wait is short,
     /// because the partition cannot be added to a fetch that is already in flight.
     /// </summary>
     private static readonly TimeSpan ShortWait = TimeSpan.FromMilliseconds(25);
@@ -43,6 +43,9 @@ internal sealed class ConsumerFetcher(
 
     /// <summary>True once a fetch has succeeded for some partition.</summary>
     private bool _hasFetched;
+
+    /// <summary>Lowers the configured bytes per partition, to what the partitions' queues can accept.</summary>
+    internal int PartitionBytesMax { get; set; } = int.MaxValue;
 
     /// <summary>Takes the next fetched batch that is still deliverable.</summary>
     internal bool TryTake(out ReadyBatch batch)
@@ -140,7 +143,10 @@ internal sealed class ConsumerFetcher(
     private void StartFetches(IEnumerable<OwnedPartition> partitions, CancellationToken ct)
     {
         var idle = new Dictionary<BrokerAddress, List<PartitionTarget>>();
-        var limits = settings.Limits;
+        var limits = settings.Limits with
+        {
+            PartitionBytesMax = Math.Min(settings.Limits.PartitionBytesMax, PartitionBytesMax),
+        };
         List<OwnedPartition>? unstarted = null;
         foreach (var partition in partitions)
         {
@@ -157,7 +163,7 @@ internal sealed class ConsumerFetcher(
                 || fetchState.Cursor.IsFetching
             )
                 continue;
-            if (fetchState.Queued.IsFull)
+            if (fetchState.IsQueueFull)
             {
                 if (limits.WaitMax > ShortWait)
                     limits = limits with { WaitMax = ShortWait };
@@ -337,7 +343,12 @@ internal sealed class ConsumerFetcher(
         if (settings.FailOnOffsetOutOfRange)
             throw new InvalidOffsetException(partition.Id.Name, at);
         ConsumerLog.OffsetGone(_log, settings.Group.GroupId, partition.Id.Name, at, start);
-        partition.ResetTo(start);
+
+        // Queued records are still processed, although retention has deleted them.
+        if (start > at && target.FetchState.HasUnfinished)
+            target.FetchState.Rewind(start);
+        else
+            partition.ResetTo(start);
         return true;
 
         async Task<long> FindAsync(Position position, Isolation isolation = Isolation.ReadUncommitted) =>

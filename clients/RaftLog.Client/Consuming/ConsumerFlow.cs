@@ -55,6 +55,9 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private Task? _timers;
     private int _readers;
 
+    /// <summary>True once the consumer closes without waiting for its handlers.</summary>
+    private volatile bool _isLeavingAtOnce;
+
     /// <summary>
     /// The rest of a batch that was cut at an undeserializable record. It comes before all other batches.
     /// </summary>
@@ -119,8 +122,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// </summary>
     internal Func<IReadOnlyCollection<OwnedPartition>, Task>? DrainHandlers { get; set; }
 
-    /// <summary>Called after partitions were resumed; null unless handlers run.</summary>
-    internal Action? OnResumed { get; set; }
+    /// <summary>The queues of <c>RunAsync</c>; null for other reads.</summary>
+    internal IRecordQueues? Queues { get; set; }
 
     /// <summary>Starts reading at the first unacknowledged record. Dispose the result when the read ends.</summary>
     /// <exception cref="InvalidOperationException">Another read is in progress.</exception>
@@ -187,6 +190,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
                     if (due.IsCancellationRequested)
                         return default;
                     PrepareToFetch();
+                    _fetcher.PartitionBytesMax = Queues?.FetchBytesMax ?? int.MaxValue;
                     await _fetcher.AdvanceAsync(_owned.Values, changed, ct, _shutdown.Token).ConfigureAwait(false);
                 }
                 catch (RaftLogException e) when (e.IsRetriable && _settings.RetryIndefinitely)
@@ -216,6 +220,13 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// </summary>
     internal bool HasPosition(OwnedPartition partition) =>
         partition is { IsVisible: true, HasStart: true, IsUnassigned: false } && !_membership.Target.IsLost;
+
+    /// <summary>
+    /// Returns true if queued records may still start. They may during a revocation, but not after a seek, or once
+    /// another member may own the partition.
+    /// </summary>
+    internal bool MayProcess(PartitionFetchState fetchState) =>
+        fetchState == fetchState.Partition.FetchState && !_membership.Target.IsLost && !_isLeavingAtOnce;
 
     /// <summary>Wakes the read loop so that it re-evaluates which partitions to fetch.</summary>
     internal void Wake() => _changed.Set();
@@ -305,13 +316,17 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             foreach (var number in numbers.Where(offsets.ContainsKey))
             {
                 var name = new TopicPartition(topic, number);
-                if (moved.TryGetValue(number, out var owned) || _owned.TryGetValue(name, out owned))
-                    owned.Seek(offsets[number], position.Offsets?.ContainsKey(number) == true);
+                var offset = offsets[number];
+                if (!moved.TryGetValue(number, out var owned) && !_owned.TryGetValue(name, out owned))
+                    _earlySeeks[name] = offset;
+                else if (position.Offsets?.ContainsKey(number) == true)
+                    owned.Seek(Queues?.SeekTarget(owned.FetchState, offset) ?? offset, isExact: true);
                 else
-                    _earlySeeks[name] = offsets[number];
+                    owned.Seek(offset, isExact: false);
             }
         }
 
+        Queues?.Refresh();
         _changed.Set();
     }
 
@@ -328,8 +343,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             }
         }
 
-        if (!isPaused)
-            OnResumed?.Invoke();
+        Queues?.Refresh();
         _changed.Set();
     }
 
@@ -369,6 +383,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     private async Task LeaveAtOnceAsync()
     {
+        _isLeavingAtOnce = true;
         await _closing.CancelAsync().ConfigureAwait(false);
         _changed.Set();
         if (_settings.AckMode != AckMode.Manual)
@@ -379,6 +394,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     private async Task AbandonAtOnceAsync()
     {
+        _isLeavingAtOnce = true;
         _changed.Set();
         if (_membership is GroupMembership membership)
             await membership.AbandonAsync().ConfigureAwait(false);
@@ -528,7 +544,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     }
 
     /// <summary>
-    /// Stops delivering records of the given partitions. Returns false while handlers are still processing their
+    /// Stops fetching records of the given partitions. Returns false while handlers are still processing their
     /// records. The consumer keeps reading the other partitions in the meantime.
     /// </summary>
     private bool TryDrain(OwnedPartition[] partitions)

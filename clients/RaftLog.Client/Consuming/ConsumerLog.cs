@@ -176,4 +176,17 @@ internal static partial class ConsumerLog
         long offset,
         TopicPartition partition
     );
+
+    [LoggerMessage(
+        136,
+        LogLevel.Warning,
+        "Group {Group}: drain of {Partition} timed out after {Timeout} with {Records} records queued. Its next owner repeats the records that finished after them. Raise DrainTimeout to wait longer"
+    )]
+    internal static partial void DrainTimedOut(
+        ILogger logger,
+        string group,
+        TopicPartition partition,
+        TimeSpan timeout,
+        int records
+    );
 }

@@ -1,326 +1,366 @@
-using System.Threading.Channels;
+using RaftLog.Client.Consuming.Scheduling;
+using RaftLog.Client.Reading;
 
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
-/// Processes records concurrently on a pool of workers. Each worker has a short queue, and processes its records in
-/// order. Only one caller may add records. Queued records of a revoked partition are dropped.
+/// Runs the handler of <c>RunAsync</c> on the thread pool, for the records that a <see cref="RecordScheduler"/>
+/// starts. Thread-safe.
 /// </summary>
-/// <remarks>
-/// With <see cref="Ordering.PerPartition"/> a whole batch goes to one worker, so a short queue would block the caller
-/// while other workers are idle. In that mode the queues have no record limit, and are bounded by
-/// <see cref="QueuedBytes"/> instead.
-/// </remarks>
-internal sealed class HandlerWorkers<TKey, TValue>
+/// <param name="flow">The consumer's flow.</param>
+/// <param name="handler">Processes a record. Without an exception, the record is finished.</param>
+/// <param name="options">The ordering, the number of workers and the drain timeout.</param>
+/// <param name="stop">Cancelled when a record fails.</param>
+/// <param name="abort">Once cancelled, no record starts, even in a drain.</param>
+internal sealed class HandlerWorkers<TKey, TValue>(
+    ConsumerFlow flow,
+    Func<ConsumedRecord<TKey, TValue>, IRetryWaiter, ValueTask> handler,
+    ProcessingOptions options,
+    CancellationTokenSource stop,
+    CancellationToken abort
+) : IRecordQueues
 {
-    private const int QueueRecordsMax = 8;
-    private const long QueuedBytesMax = 64 << 20;
+    /// <summary>The estimated memory of a queued record, without its key, value and headers.</summary>
+    private const int RecordOverheadBytes = 256;
 
-    private readonly Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> _handler;
-    private readonly CancellationTokenSource _stop;
-    private readonly CancellationToken _ct;
-    private readonly PollTimer _pollTimer;
-    private readonly bool _hasUnboundedQueues;
-    private readonly Worker[] _pool;
-    private readonly Task[] _tasks;
-    private readonly AsyncSignal _finished = new();
-    private readonly QueuedBytes _queued = new(QueuedBytesMax);
+    /// <summary>A worker whose handler never awaits gives its thread to the pool's other work this often.</summary>
+    private static readonly TimeSpan TimeSlice = TimeSpan.FromMilliseconds(10);
+
+    private readonly Lock _gate = new();
+    private readonly RecordScheduler _scheduler = new(options.MaxConcurrency);
+    private readonly Dictionary<PartitionFetchState, RecordQueue> _queues = [];
+    private readonly TimeProvider _time = flow.PollTimer.Time;
+
+    /// <summary>Workers run in the context of <c>RunAsync</c>, whichever thread starts them.</summary>
+    private readonly ExecutionContext? _context = ExecutionContext.Capture();
+
+    /// <summary>A single worker promises the order of the whole partition, also across retries.</summary>
+    private readonly Ordering _ordering = options.MaxConcurrency == 1 ? Ordering.PerPartition : options.Ordering;
+    private long _partitionKeys;
+    private bool _isStopping;
     private Exception? _failure;
-    private volatile bool _isAwaited;
-    private volatile PartitionFetchState? _mustFinish;
-    private int _next;
-
-    /// <param name="handler">The application's record handler.</param>
-    /// <param name="options">The ordering guarantee and the number of workers.</param>
-    /// <param name="pollTimer">Tracks the progress of the handlers.</param>
-    /// <param name="stop">Cancelled when a record fails.</param>
-    /// <param name="ct">Passed to the handler.</param>
-    internal HandlerWorkers(
-        Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler,
-        ProcessingOptions options,
-        PollTimer pollTimer,
-        CancellationTokenSource stop,
-        CancellationToken ct
-    )
-    {
-        (_handler, _pollTimer, _stop, _ct) = (handler, pollTimer, stop, ct);
-        _hasUnboundedQueues = options.Ordering == Ordering.PerPartition;
-        _pool =
-        [
-            .. Enumerable
-                .Range(0, options.MaxConcurrency)
-                .Select(_ => new Worker(_hasUnboundedQueues ? int.MaxValue : QueueRecordsMax)),
-        ];
-        if (_hasUnboundedQueues)
-            pollTimer.BlockedTime = BlockedTime;
-        _tasks = [.. _pool.Select(worker => Task.Run(() => WorkAsync(worker), CancellationToken.None))];
-    }
 
     /// <summary>Called after a record is processed and its <c>PartitionFetchState</c> is updated.</summary>
     internal Action? OnFinished { get; init; }
 
-    /// <summary>Called when a partition that had too many records waiting can be fetched again.</summary>
-    internal required Action OnCapacity { get; init; }
+    /// <inheritdoc cref="RecordScheduler.IsBackpressured"/>
+    internal Func<bool>? IsBackpressured { get; init; }
 
-    /// <summary>
-    /// True if the application acknowledges records itself. Returning from the handler then does not acknowledge the
-    /// record.
-    /// </summary>
-    internal bool IsExplicit { get; init; }
+    /// <summary>The first exception of the handler; null for none.</summary>
+    internal Exception? Failure => Volatile.Read(ref _failure);
 
-    /// <summary>Adds a record to its worker's queue. Returns false if there is no room.</summary>
-    /// <param name="record">The record.</param>
-    /// <param name="fetchState">The partition's fetch state.</param>
-    /// <param name="order">
-    /// The ordering key. Records with equal keys are processed in order; null for an unordered record.
-    /// </param>
-    /// <param name="batchBytes">
-    /// The batch's memory size, if ordering is per partition and this is the batch's last record; otherwise 0.
-    /// </param>
-    internal bool TryAdd(
-        in ConsumedRecord<TKey, TValue> record,
+    public int FetchBytesMax => (int)(_scheduler.QueueBytesMax / 4);
+
+    /// <summary>Queues the first records of a batch, as far as their partition has room.</summary>
+    /// <returns>The number of queued records.</returns>
+    internal int Add(
         PartitionFetchState fetchState,
-        int? order,
-        long batchBytes
+        IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
+        IReadOnlyList<RecordSummary> summaries,
+        int count
     )
     {
-        if (_queued.IsFull)
-            return false;
-        if (batchBytes > 0)
+        Action wake = flow.Wake;
+        lock (_gate)
         {
-            // The bytes can be counted now: with per-partition ordering, the worker's queue always accepts the record.
-            _queued.Add(batchBytes);
-            fetchState.Queued.Add(batchBytes);
-        }
-
-        var work = new Work(record, fetchState, batchBytes);
-        if (order is { } worker)
-            return _pool[(uint)worker % _pool.Length].Queue.Writer.TryWrite(work);
-        for (var i = 0; i < _pool.Length; i++)
-        {
-            _next = (_next + 1) % _pool.Length;
-            if (_pool[_next].Queue.Writer.TryWrite(work))
-                return true;
-        }
-
-        return false;
-    }
-
-    /// <summary>
-    /// Completes when the next record finishes. Get the task, retry the add, and only then await the task.
-    /// </summary>
-    internal Task NextFinished()
-    {
-        // Get the task before setting the flag. Otherwise a worker could clear the flag and signal in between, and the
-        // wake-up would be lost.
-        var next = _finished.Next;
-        _isAwaited = true;
-
-        // A worker finishes its record and then reads _isAwaited. The caller sets _isAwaited and then checks the
-        // workers, so at least one of the two threads sees the other's write.
-        Interlocked.MemoryBarrier();
-        return next;
-    }
-
-    /// <summary>Waits until no handler is running for these revoked or lost partitions.</summary>
-    internal async Task WaitForHandlersAsync(IReadOnlyCollection<OwnedPartition> partitions)
-    {
-        // A worker sets Current before it checks IsEnded. So either this loop sees that the worker is busy, or the
-        // worker skips the record.
-        while (true)
-        {
-            var finished = NextFinished();
-            if (
-                !Array.Exists(_pool, worker =>
-                    worker.Current is { IsEnded: true } fetchState && partitions.Contains(fetchState.Partition)
-                )
-            )
-                return;
-            await finished.ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>
-    /// Wakes the workers after a partition is resumed, so that they process the records that were deferred during the
-    /// pause.
-    /// </summary>
-    internal void Wake()
-    {
-        // A worker with queued records needs no wake-up: it checks for resumed partitions after its next record.
-        foreach (var worker in _pool.Where(static worker => worker.Queue.Reader.Count == 0))
-            worker.Queue.Writer.TryWrite(default);
-    }
-
-    /// <summary>Stops accepting records and waits for the queued records.</summary>
-    /// <param name="mustFinish">
-    /// A partition whose records are processed even if it is paused, because the application may seek past them next.
-    /// </param>
-    internal Task DrainAsync(PartitionFetchState? mustFinish = null)
-    {
-        _mustFinish = mustFinish;
-        if (mustFinish is not null)
-            Wake();
-        foreach (var worker in _pool)
-            worker.Queue.Writer.TryComplete();
-        return Task.WhenAll(_tasks);
-    }
-
-    /// <summary>Waits for the running handlers and starts no more.</summary>
-    /// <returns>The first handler exception, or null.</returns>
-    internal async Task<Exception?> EndAsync()
-    {
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await DrainAsync().ConfigureAwait(false);
-        _pollTimer.BlockedTime = null;
-        return _failure;
-    }
-
-    /// <summary>
-    /// Returns the age of the oldest running handler that has a backlog. Only per-partition ordering needs this value.
-    /// In the other modes a full worker queue blocks the read loop, which <c>PollTimer</c> detects.
-    /// </summary>
-    private TimeSpan BlockedTime() =>
-        _pool.Max(worker =>
-            worker.Current is { } fetchState
-            && (worker.Queue.Reader.Count > QueueRecordsMax || fetchState.Queued.IsFull)
-                ? _pollTimer.Time.GetElapsedTime(worker.BeganAt)
-                : TimeSpan.Zero
-        );
-
-    private async Task WorkAsync(Worker worker)
-    {
-        while (await worker.Queue.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
-        {
-            while (TryTake(worker, out var work))
+            if (_isStopping || fetchState.IsEnded || fetchState.Partition.IsPaused)
+                return 0;
+            _scheduler.Partitions = flow.Owned.Count;
+            var (queue, added) = (QueueOf(fetchState), 0);
+            while (added < count && _scheduler.Accepts(queue) && fetchState.TryBegin(records[added].Offset, wake))
             {
-                if (_hasUnboundedQueues)
-                    worker.BeganAt = _pollTimer.Time.GetTimestamp();
-                worker.Begin(work.FetchState);
-                if (!work.FetchState.IsEnded && !_stop.IsCancellationRequested)
-                    await HandleAsync(work).ConfigureAwait(false);
-                worker.End();
-                _pollTimer.RecordProgress();
-                SignalFinished();
+                var key = _ordering switch
+                {
+                    Ordering.PerKey => summaries[added].KeyHash,
+                    Ordering.PerPartition => queue.PartitionKey,
+                    _ => (long?)null,
+                };
+                _scheduler.Add(new Job(this, queue, records[added], key, summaries[added].Bytes + RecordOverheadBytes));
+                added++;
+            }
+
+            Publish(queue);
+            StartWorkers();
+            return added;
+        }
+    }
+
+    public void Refresh()
+    {
+        lock (_gate)
+        {
+            _scheduler.Partitions = flow.Owned.Count;
+            foreach (var queue in _queues.Values)
+            {
+                queue.IsPaused = queue.FetchState.Partition.IsPaused && !queue.MustFinish;
+                if (!flow.MayProcess(queue.FetchState) || queue is { IsPaused: true, IsClosed: true })
+                    _scheduler.Drop(queue);
+                Publish(queue);
+            }
+
+            StartWorkers();
+        }
+    }
+
+    public long SeekTarget(PartitionFetchState fetchState, long offset)
+    {
+        lock (_gate)
+        {
+            return
+                _queues.TryGetValue(fetchState, out var queue)
+                && offset <= queue.HighestStarted + 1
+                && queue.Records.FirstOrDefault(static r => r.State != RecordState.Running) is { } queued
+                ? Math.Min(queued.Offset, offset)
+                : offset;
+        }
+    }
+
+    /// <summary>Returns the time for which a running handler has held up a backlog.</summary>
+    internal TimeSpan BlockedTime()
+    {
+        lock (_gate)
+            return _scheduler.BlockedSince() is { } since ? _time.GetElapsedTime(since) : TimeSpan.Zero;
+    }
+
+    /// <summary>
+    /// Finishes the records below the highest started offset of partitions that are revoked, and waits for their
+    /// handlers. After the drain timeout, no further record starts.
+    /// </summary>
+    internal Task DrainAsync(IReadOnlyCollection<OwnedPartition> partitions) =>
+        DrainAsync(queue => partitions.Contains(queue.FetchState.Partition));
+
+    /// <summary>Drains all partitions, and accepts no more records.</summary>
+    internal Task StopAsync()
+    {
+        lock (_gate)
+            _isStopping = true;
+        return DrainAsync(static _ => true);
+    }
+
+    /// <summary>
+    /// Processes all queued records of one partition, even if it is paused, because the application may seek past them
+    /// next. Drains the other partitions.
+    /// </summary>
+    internal Task FinishAsync(PartitionFetchState fetchState)
+    {
+        lock (_gate)
+        {
+            var queue = QueueOf(fetchState);
+            queue.MustFinish = true;
+            return Task.WhenAll(DrainAsync(other => other != queue), queue.EmptiedAsync());
+        }
+    }
+
+    private async Task DrainAsync(Func<RecordQueue, bool> selects)
+    {
+        RecordQueue[] queues;
+        Task emptied;
+        lock (_gate)
+        {
+            queues = [.. _queues.Values.Where(selects)];
+            Array.ForEach(queues, _scheduler.Drain);
+            Refresh();
+            emptied = Task.WhenAll(queues.Select(static queue => queue.EmptiedAsync()));
+        }
+
+        // The coordinator removes a member that keeps its partitions for the whole rebalance timeout.
+        var timeout = TimeSpan.FromTicks(
+            Math.Min(options.DrainTimeout.Ticks, flow.Settings.Group.RebalanceTimeout.Ticks / 2)
+        );
+        await emptied.WaitAsync(timeout, _time, abort).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (emptied.IsCompleted)
+            return;
+        lock (_gate)
+        {
+            foreach (var queue in queues)
+            {
+                var queued = queue.Records.Count - queue.Running;
+                if (queued > 0 && !abort.IsCancellationRequested)
+                    ConsumerLog.DrainTimedOut(flow.Log, flow.Offsets.GroupId, queue.Name, timeout, queued);
+                _scheduler.Drop(queue);
+                Publish(queue);
+            }
+        }
+
+        await emptied.ConfigureAwait(false);
+    }
+
+    private RecordQueue QueueOf(PartitionFetchState fetchState)
+    {
+        if (_queues.TryGetValue(fetchState, out var queue))
+            return queue;
+
+        // After a seek, the new queue must not overlap with a running record of the old queue.
+        var earlier = _queues.Values.FirstOrDefault(other => other.FetchState.Partition == fetchState.Partition);
+        Refresh();
+        return _queues[fetchState] = new RecordQueue(fetchState, earlier?.PartitionKey ?? ++_partitionKeys);
+    }
+
+    /// <summary>Tells the fetcher and a waiting drain about a change in a queue.</summary>
+    private void Publish(RecordQueue queue)
+    {
+        var (fetchState, isFull) = (queue.FetchState, !_scheduler.NeedsRecords(queue));
+        if (fetchState.IsQueueFull != isFull)
+        {
+            fetchState.IsQueueFull = isFull;
+            if (!isFull)
+                flow.Wake();
+        }
+
+        if (!queue.IsEmpty)
+            return;
+        queue.SignalEmptied();
+        if (fetchState.IsEnded)
+            _queues.Remove(fetchState);
+    }
+
+    /// <summary>Gives each free worker a record.</summary>
+    /// <param name="keepsOne">True to return the first new record, for the calling worker.</param>
+    private Job? StartWorkers(bool keepsOne = false)
+    {
+        Job? kept = null;
+        _scheduler.IsBackpressured = IsBackpressured?.Invoke() == true;
+        for (var now = _time.GetTimestamp(); _scheduler.TryStart(now, out var record); )
+        {
+            var job = (Job)record;
+            if (job.Retry is { } retry)
+                retry.SetResult();
+            else if (keepsOne && kept is null)
+                kept = job;
+            else
+                ThreadPool.UnsafeQueueUserWorkItem(job, preferLocal: false);
+        }
+
+        return kept;
+    }
+
+    private async Task WorkAsync(Job first)
+    {
+        var sliceStart = first.StartedAt;
+        for (var job = first; job is not null; )
+        {
+            var isProcessed = await TryHandleAsync(job).ConfigureAwait(false);
+            flow.PollTimer.RecordProgress();
+            lock (_gate)
+            {
+                // The record was dropped while it waited for a retry, so this loop no longer counts as a worker.
+                if (job.State == RecordState.Removed)
+                    return;
+                if (isProcessed)
+                    _scheduler.Finish(job);
+                else
+                    _scheduler.Abandon(job);
+                Publish((RecordQueue)job.Queue);
+                job = StartWorkers(keepsOne: true);
+            }
+
+            if (job is not null && _time.GetElapsedTime(sliceStart, job.StartedAt) > TimeSlice)
+            {
+                sliceStart = job.StartedAt;
+                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             }
         }
     }
 
-    /// <summary>
-    /// Takes the worker's next record. Records of paused partitions are deferred, so that the other partitions
-    /// continue.
-    /// </summary>
-    private bool TryTake(Worker worker, out Work work)
+    private async ValueTask<bool> TryHandleAsync(Job job)
     {
-        while (!worker.TryTakeResumed(_mustFinish, out work))
-        {
-            if (!worker.Queue.Reader.TryRead(out work))
-                return false;
-            if (work.BatchBytes > 0)
-                Release(work);
-            if (work.FetchState is not null && !worker.TryDeferPaused(work))
-                break;
-            SignalFinished(); // The worker's queue has room again.
-        }
-
-        return true;
-    }
-
-    private void SignalFinished()
-    {
-        if (!_isAwaited)
-            return;
-        _isAwaited = false;
-        _finished.Set();
-    }
-
-    private void Release(in Work work)
-    {
-        if (_queued.Remove(work.BatchBytes))
-            _finished.Set();
-        if (work.FetchState.Queued.Remove(work.BatchBytes))
-            OnCapacity();
-    }
-
-    private async ValueTask HandleAsync(Work work)
-    {
+        var fetchState = ((RecordQueue)job.Queue).FetchState;
+        if (abort.IsCancellationRequested || !flow.MayProcess(fetchState))
+            return false;
         try
         {
-            await _handler(work.Record, _ct).ConfigureAwait(false);
-            if (!IsExplicit)
-                work.FetchState.Finish(work.Record.Offset);
+            await handler(job.Record, job).ConfigureAwait(false);
+            if (flow.Settings.AckMode != AckMode.Explicit)
+                fetchState.Finish(job.Offset);
             OnFinished?.Invoke();
+            return true;
         }
-        catch (OperationCanceledException) when (work.FetchState.IsEnded)
+        catch (OperationCanceledException) when (fetchState.IsEnded || job.IsLeftToNextOwner)
         {
-            // The partition was revoked during a retry backoff. Its next owner receives the record.
+            return false;
         }
         catch (Exception e)
         {
             // Error boundary: RunAsync rethrows the exception, and the record is redelivered.
             Interlocked.CompareExchange(ref _failure, e, null);
-            await _stop.CancelAsync().ConfigureAwait(false);
+            await stop.CancelAsync().ConfigureAwait(false);
+            return false;
         }
     }
 
-    /// <summary>A record in a worker's queue. The default value holds no record and only wakes the worker.</summary>
-    private readonly record struct Work(
-        ConsumedRecord<TKey, TValue> Record,
-        PartitionFetchState FetchState,
-        long BatchBytes
-    );
-
-    private sealed class Worker(int capacity)
+    private async Task WaitForRetryAsync(Job job, TimeSpan backoff)
     {
-        private readonly Dictionary<PartitionFetchState, Queue<Work>> _paused = [];
-        private PartitionFetchState? _current;
-
-        internal Channel<Work> Queue { get; } =
-            Channel.CreateBounded<Work>(new BoundedChannelOptions(capacity) { SingleReader = true });
-
-        internal PartitionFetchState? Current => Volatile.Read(ref _current);
-
-        /// <summary>
-        /// The timestamp at which the handler started on the current record. Used only with per-partition ordering. Set
-        /// before <see cref="Begin"/>.
-        /// </summary>
-        internal long BeganAt { get; set; }
-
-        /// <summary>
-        /// Defers a record if its partition is paused, or if earlier records of that partition are still deferred.
-        /// </summary>
-        internal bool TryDeferPaused(in Work work)
+        var retry = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate)
         {
-            if (_paused.Count == 0 || !_paused.TryGetValue(work.FetchState, out var queue))
-            {
-                if (!work.FetchState.Partition.IsPaused)
-                    return false;
-                _paused[work.FetchState] = queue = new Queue<Work>();
-            }
-
-            queue.Enqueue(work);
-            return true;
+            job.Retry = retry;
+            if (_scheduler.TrySuspend(job))
+                StartWorkers();
+            else
+                job.OnDropped();
         }
 
-        internal bool TryTakeResumed(PartitionFetchState? mustFinish, out Work work)
+        await AsyncSignal.WaitAsync(retry.Task, backoff, _time).ConfigureAwait(false);
+        lock (_gate)
         {
-            work = default;
-            if (_paused.Count == 0)
-                return false;
-            foreach (var (fetchState, queue) in _paused)
-            {
-                if (fetchState.Partition.IsPaused && !fetchState.IsEnded && fetchState != mustFinish)
-                    continue;
-                work = queue.Dequeue();
-                if (queue.Count == 0)
-                    _paused.Remove(fetchState);
-                return true;
-            }
-
-            return false;
+            _scheduler.Resume(job);
+            StartWorkers();
         }
 
-        internal void Begin(PartitionFetchState fetchState) => Interlocked.Exchange(ref _current, fetchState);
+        await retry.Task.ConfigureAwait(false);
+    }
 
-        internal void End() => Interlocked.Exchange(ref _current, null);
+    /// <param name="fetchState">The partition between two seeks.</param>
+    /// <param name="partitionKey">The ordering key with <see cref="Ordering.PerPartition"/>.</param>
+    private sealed class RecordQueue(PartitionFetchState fetchState, long partitionKey) : PartitionQueue
+    {
+        private TaskCompletionSource? _emptied;
+
+        internal PartitionFetchState FetchState => fetchState;
+
+        internal TopicPartition Name => fetchState.Partition.Id.Name;
+
+        internal long PartitionKey => partitionKey;
+
+        internal bool MustFinish { get; set; }
+
+        internal Task EmptiedAsync() =>
+            IsEmpty ? Task.CompletedTask : (_emptied ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+
+        internal void SignalEmptied()
+        {
+            _emptied?.SetResult();
+            _emptied = null;
+        }
+    }
+
+    private sealed class Job(
+        HandlerWorkers<TKey, TValue> workers,
+        RecordQueue queue,
+        ConsumedRecord<TKey, TValue> record,
+        long? key,
+        int bytes
+    ) : ScheduledRecord(queue, record.Offset, key, bytes), IRetryWaiter, IThreadPoolWorkItem
+    {
+        internal ConsumedRecord<TKey, TValue> Record => record;
+
+        /// <summary>Completes when the record has a worker again; null before its first failure.</summary>
+        internal TaskCompletionSource? Retry { get; set; }
+
+        internal bool IsLeftToNextOwner => Retry is { Task.IsCanceled: true };
+
+        public Task WaitAsync(TimeSpan backoff) => workers.WaitForRetryAsync(this, backoff);
+
+        public void Execute()
+        {
+            if (workers._context is { } context)
+                ExecutionContext.Run(context, static job => ((Job)job!).Work(), this); // The state is this job.
+            else
+                Work();
+        }
+
+        internal override void OnDropped() => Retry?.SetCanceled();
+
+        private void Work() => _ = workers.WorkAsync(this);
     }
 }

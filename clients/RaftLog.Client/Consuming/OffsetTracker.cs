@@ -7,10 +7,13 @@ internal sealed class OffsetTracker
 {
     /// <summary>
     /// The maximum number of records dispatched since a partition's first unfinished record. All of them are
-    /// redelivered after a restart. The limit exceeds the total capacity of the worker queues, so only a stuck
-    /// record reaches it.
+    /// redelivered after a crash. The limit exceeds the capacity of a partition's queue, so only a slow record or key
+    /// reaches it.
     /// </summary>
     internal const int UnfinishedMax = 100_000;
+
+    /// <summary>A full tracker reports room only at this count, so that a fetch is not repeated for each record.</summary>
+    private const int ResumeCount = UnfinishedMax * 9 / 10;
 
     private readonly Lock _gate = new();
 
@@ -54,12 +57,11 @@ internal sealed class OffsetTracker
     /// </summary>
     /// <param name="offset">The record's offset.</param>
     /// <param name="onCapacity">If this call fails, invoked once when there is room again.</param>
-    /// <param name="alone">True to fail if any record is unfinished.</param>
-    internal bool TryBegin(long offset, Action onCapacity, bool alone = false)
+    internal bool TryBegin(long offset, Action onCapacity)
     {
         lock (_gate)
         {
-            if (_count < (alone ? 1 : UnfinishedMax))
+            if (_count < UnfinishedMax && _onCapacity is null)
                 Add(offset);
             else
                 _onCapacity = onCapacity;
@@ -74,7 +76,7 @@ internal sealed class OffsetTracker
     internal bool Finish(long offset, out long next)
     {
         next = -1;
-        Action? onCapacity;
+        Action? onCapacity = null;
         lock (_gate)
         {
             var at = Find(offset);
@@ -90,7 +92,8 @@ internal sealed class OffsetTracker
                 _count--;
             }
 
-            (onCapacity, _onCapacity) = (_onCapacity, null);
+            if (_count <= ResumeCount)
+                (onCapacity, _onCapacity) = (_onCapacity, null);
         }
 
         onCapacity?.Invoke();

@@ -4,7 +4,8 @@ namespace RaftLog.Client;
 public enum Ordering
 {
     /// <summary>
-    /// Records with the same key are processed in partition order. Records without a key are unordered.
+    /// Records with the same key are processed in partition order, and never at the same time, even in different
+    /// partitions. Records without a key are unordered.
     /// </summary>
     PerKey,
 

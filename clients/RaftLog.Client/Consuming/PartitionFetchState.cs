@@ -8,12 +8,11 @@ namespace RaftLog.Client.Consuming;
 /// </summary>
 internal sealed class PartitionFetchState(OwnedPartition partition, long start)
 {
-    private const long QueuedBytesMax = 4 << 20;
-
     private readonly OffsetTracker _tracker = new();
     private long _processedOffset = start;
     private long _delivered = start;
     private volatile bool _isEnded;
+    private volatile bool _isQueueFull;
     private CancellationTokenSource? _ending;
     private PartitionCursor? _deferred;
 
@@ -71,11 +70,12 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     /// <summary>True while <see cref="TryBegin"/> would fail again, so fetching is pointless.</summary>
     internal bool IsFull => _tracker.IsFull;
 
-    /// <summary>
-    /// The total bytes of fetched records that await the application's record handler. Fetching of the partition pauses
-    /// at the limit.
-    /// </summary>
-    internal QueuedBytes Queued { get; } = new(QueuedBytesMax);
+    /// <summary>True while fetching pauses, because enough records await the application's record handler.</summary>
+    internal bool IsQueueFull
+    {
+        get => _isQueueFull;
+        set => _isQueueFull = value;
+    }
 
     /// <summary>Cancelled when no more records may be delivered, so that retries stop.</summary>
     internal CancellationToken EndToken
@@ -122,9 +122,7 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     /// </summary>
     /// <param name="offset">The record's offset.</param>
     /// <param name="onCapacity">Called when there is room again.</param>
-    /// <param name="alone">True to fail if any record is unfinished.</param>
-    internal bool TryBegin(long offset, Action onCapacity, bool alone = false) =>
-        _tracker.TryBegin(offset, onCapacity, alone);
+    internal bool TryBegin(long offset, Action onCapacity) => _tracker.TryBegin(offset, onCapacity);
 
     /// <summary>Acknowledges a delivered record, possibly out of order.</summary>
     internal void Finish(long offset)

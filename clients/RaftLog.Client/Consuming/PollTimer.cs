@@ -11,7 +11,7 @@ internal sealed class PollTimer(TimeProvider time)
     private volatile bool _hasProgress;
 
     /// <summary>
-    /// Returns how long a handler has blocked its worker's queue. Progress of the other workers would otherwise hide
+    /// Returns how long a handler has held up a backlog. Progress of the other workers would otherwise hide
     /// that stall. Null unless handlers are running.
     /// </summary>
     internal Func<TimeSpan>? BlockedTime { get; set; }

@@ -19,19 +19,14 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     private RecordFormatException? _preparedFailure;
     private bool _isPrepared;
 
-    /// <summary>
-    /// An optional list that receives the key hash of each record in the last batch; null entries mean no key.
-    /// </summary>
-    internal List<int?>? KeyHashes { get; init; }
+    /// <summary>An optional list that receives a summary of each record in the last batch.</summary>
+    internal List<RecordSummary>? Summaries { get; init; }
 
     /// <summary>Called before each record that an async deserializer gets; null for none.</summary>
     internal Action? OnProgress { get; init; }
 
     /// <summary>The topic id hash to set on the records of the next batch.</summary>
     internal TopicIdHash TopicHash { get; set; }
-
-    /// <summary>The uncompressed size of the last batch.</summary>
-    internal int Bytes { get; private set; }
 
     /// <summary>
     /// Awaits async deserializers, so that <see cref="Decode"/>, which must follow for the same batch, does not block
@@ -46,11 +41,10 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
         // Keys and values are copied first: the fetch's buffer may be released during an await.
         _rawDecoder ??= new BatchDecoder<byte[], byte[]>(topic, Serdes.ByteArray, Serdes.ByteArray)
         {
-            KeyHashes = KeyHashes,
+            Summaries = Summaries,
         };
         _rawDecoder.TopicHash = TopicHash;
         var raw = _rawDecoder.Decode(batch, out _preparedFailure);
-        Bytes = _rawDecoder.Bytes;
         return DeserializeAllAsync(raw, ct);
     }
 
@@ -74,12 +68,11 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
 
         rejection = null;
         _records.Clear();
-        KeyHashes?.Clear();
+        Summaries?.Clear();
         using var reader = new RecordBatchReader(batch.Bytes.Span, DecompressedBytesMax);
         if (reader.Fault != RecordFault.None)
             throw Corrupt(batch, reader.Fault);
         var header = reader.Header;
-        Bytes = reader.Block.Length;
         var records = new RecordEnumerator(reader.Block, header.RecordsCount);
         while (records.MoveNext())
         {
@@ -96,7 +89,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
                 return _records;
             }
 
-            KeyHashes?.Add(records.Current.Key.IsNull ? null : HashOf(records.Current.Key.Span));
+            Summaries?.Add(SummaryOf(records.Current));
         }
 
         return records.Fault == RecordFault.None ? _records : throw Corrupt(batch, records.Fault);
@@ -160,6 +153,14 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
             Headers = headers,
             TopicHash = TopicHash,
         };
+    }
+
+    private static RecordSummary SummaryOf(in RecordView record)
+    {
+        var bytes = record.Key.Span.Length + record.Value.Span.Length;
+        foreach (var header in record.Headers)
+            bytes += header.Key.Length + header.Value.Span.Length;
+        return new RecordSummary(record.Key.IsNull ? null : HashOf(record.Key.Span), bytes);
     }
 
     private static int HashOf(ReadOnlySpan<byte> key)

@@ -31,7 +31,7 @@ internal sealed class FetchSessions(ClientCore client, ConnectionSet connections
     /// All partitions that are wanted from this leader now, in the order of their <see cref="FetchRotation"/>.
     /// </param>
     /// <param name="positionOf">Returns a partition and its offset.</param>
-    /// <param name="limits">The fetch limits. Only the maximum wait may differ between fetches.</param>
+    /// <param name="limits">The fetch limits. A new limit per partition applies once its offset changes.</param>
     /// <param name="ct">Cancels the wait for the response.</param>
     internal Fetch<TCursor> Start<TCursor>(
         BrokerAddress leader,

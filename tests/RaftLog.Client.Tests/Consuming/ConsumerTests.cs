@@ -455,8 +455,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     public async Task Reading_does_not_run_ahead_of_an_unfinished_record_without_limit()
     {
         const int Sent = OffsetTracker.UnfinishedMax + 5000;
-        // Excludes the stuck record and the eight queued in its lane.
-        const int Ahead = OffsetTracker.UnfinishedMax - 9;
+        const int Ahead = OffsetTracker.UnfinishedMax - 1; // without the stuck record
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 2 }, ct: Ct);

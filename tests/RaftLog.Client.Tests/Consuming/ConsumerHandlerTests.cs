@@ -4,7 +4,7 @@ using RaftLog.Client.Tests.Brokers;
 namespace RaftLog.Client.Tests.Consuming;
 
 /// <summary>RunAsync while a handler is slow.</summary>
-public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
+public class ConsumerHandlerTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -32,7 +32,7 @@ public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBrok
     [Fact]
     public async Task A_stuck_partition_is_not_fetched_without_limit_and_continues_afterwards()
     {
-        const int Records = 16;
+        const int Records = 24;
         await using var client = broker.Connect();
         var topic = await client.CreateFilledAsync(2, []);
         await using var producer = client.CreateProducer<string, byte[]>();
@@ -46,7 +46,7 @@ public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBrok
                 await release.Task.WaitAsync(ct);
             Interlocked.Increment(ref handled[record.Partition]);
         });
-        await Waiting.UntilAsync(() => consumer.Flow.Owned.Values.Any(static p => p.FetchState.Queued.IsFull));
+        await Waiting.UntilAsync(() => consumer.Flow.Owned.Values.Any(static p => p.FetchState.IsQueueFull));
 
         await producer.SendAsync(topic, "k", [], new() { Partition = 1 }, Ct);
         await Waiting.UntilAsync(() => Volatile.Read(ref handled[1]) == 1);
@@ -113,6 +113,101 @@ public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBrok
         consumer.Resume([new(topic, paused)]);
         await Waiting.UntilAsync(() => handled.Count == 10);
         Assert.Equal(Enumerable.Range(0, 5), handled.Where(r => r.Partition == paused).Select(static r => r.Value));
+    }
+
+    [Fact]
+    public async Task A_slow_key_delays_only_itself()
+    {
+        await using var client = broker.Connect();
+        var topic = await FillAsync(
+            client,
+            [.. Enumerable.Range(0, 2000).Select(static i => i % 2 == 0 ? "slow" : $"k{i}")]
+        );
+        await using var consumer = client.CreateConsumer(Options(topic));
+        var (handled, never) = (0, new TaskCompletionSource());
+
+        await using var running = Run(consumer, new(), async (record, ct) =>
+        {
+            if (record.Key == "slow")
+                await never.Task.WaitAsync(ct);
+            Interlocked.Increment(ref handled);
+        });
+
+        await Waiting.UntilAsync(() => Volatile.Read(ref handled) == 1000);
+        Assert.Equal(0, consumer.GetPosition(new(topic, 0)));
+    }
+
+    [Theory]
+    [InlineData(false, 4)]
+    [InlineData(true, 1)]
+    public async Task Disposal_finishes_the_records_below_the_highest_started_offset_within_the_drain_timeout(
+        bool timesOut,
+        long committed
+    )
+    {
+        var logs = new RecordingLogs();
+        await using var client = broker.Connect(o => o.LoggerFactory = logs);
+        var topic = await FillAsync(client, "slow", "slow", "slow", "fast", "slow");
+        await using var consumer = client.CreateConsumer(Options(topic));
+        var (handled, release) = (new ConcurrentQueue<long>(), new TaskCompletionSource());
+        var running = consumer.RunAsync(
+            async (record, ct) =>
+            {
+                if (record.Key == "slow")
+                    await release.Task.WaitAsync(ct);
+                handled.Enqueue(record.Offset);
+            },
+            new() { DrainTimeout = timesOut ? TimeSpan.FromMilliseconds(1) : TimeSpan.FromMinutes(1) },
+            Ct
+        );
+        await Waiting.UntilAsync(() => handled.Contains(3));
+
+        var disposing = consumer.DisposeAsync();
+        await Waiting.UntilAsync(() => consumer.Flow.Owned[new(topic, 0)].FetchState.IsEnded);
+        await Waiting.UntilAsync(() =>
+            !timesOut
+            || logs.Lines.Any(static line => line.Text.Contains("with 2 records queued", StringComparison.Ordinal))
+        );
+        release.SetResult();
+        await disposing;
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => running);
+        Assert.Equal(timesOut ? [3, 0] : [3, 0, 1, 2], handled);
+        Assert.Equal(committed, (await client.Admin.ListGroupOffsetsAsync(topic, Ct)).Values.Single());
+    }
+
+    [Fact]
+    public async Task A_seek_to_a_started_record_skips_no_queued_record()
+    {
+        await using var client = broker.Connect();
+        var topic = await FillAsync(client, "slow", "slow", "slow", "again");
+        await using var consumer = client.CreateConsumer(Options(topic));
+        var (handled, sought) = (new ConcurrentQueue<long>(), new TaskCompletionSource());
+
+        await using var running = Run(consumer, new(), async (record, ct) =>
+        {
+            if (record.Key == "again" && !sought.Task.IsCompleted)
+            {
+                await consumer.SeekAsync(topic, Position.AtOffsets(new Dictionary<int, long> { [0] = 3 }), ct);
+                sought.SetResult();
+            }
+
+            await sought.Task.WaitAsync(ct);
+            handled.Enqueue(record.Offset);
+        });
+
+        await Waiting.UntilAsync(() => consumer.GetPosition(new(topic, 0)) == 4);
+        Assert.Equal([1, 2], handled.Where(static offset => offset is 1 or 2));
+    }
+
+    private static async Task<string> FillAsync(RaftLogClient client, params string[] keys)
+    {
+        var topic = await client.CreateFilledAsync(1, []);
+        await using var producer = client.CreateProducer<string, int>();
+        foreach (var key in keys)
+            await producer.EnqueueAsync(topic, key, 0, ct: Ct);
+        await producer.FlushAsync(Ct);
+        return topic;
     }
 
     private static Background Run<TValue>(
