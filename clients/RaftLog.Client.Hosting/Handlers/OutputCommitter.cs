@@ -265,7 +265,7 @@ internal sealed class OutputCommitter(
                 .Offsets.FetchAsync([.. batch.Offsets.Select(static o => o.Partition.Id)], ct)
                 .ConfigureAwait(false);
             isCommitted = batch.Offsets.TrueForAll(o =>
-                o.Partition.IsUnassigned || stored.GetValueOrDefault(o.Partition.Id.Name, -1) == o.Offset
+                o.Partition.IsUnassigned || stored.GetValueOrDefault(o.Partition.Id.Name)?.Offset == o.Offset
             );
         }
 

@@ -194,20 +194,18 @@ internal sealed class ConsumerFetcher(
             PartitionTarget[] all = [.. targets.OrderBy(static p => p.Cursor.Rotation.Order)];
             foreach (var (_, cursor) in all)
                 cursor.IsFetching = true;
-            _fetches.Add(
-                _sessions.Start(
-                    leader,
-                    all,
-                    static p => new FetchPosition(
-                        p.FetchState.Partition.Id.Name,
-                        p.FetchState.Partition.TopicId,
-                        p.Cursor.Next
-                    ),
-                    limits,
-                    ct
-                )
-            );
+            _fetches.Add(_sessions.Start(leader, all, PositionOf, limits, ct));
         }
+    }
+
+    private FetchPosition PositionOf(PartitionTarget target)
+    {
+        var (partition, offset) = (target.FetchState.Partition, target.Cursor.Next);
+        var epoch = partition.Epochs.Before(offset);
+
+        // A broker cannot validate an epoch that is later than its own.
+        var isKnown = epoch <= client.Metadata.View.Find(partition.Id.Name)?.LeaderEpoch;
+        return new FetchPosition(partition.Id.Name, partition.TopicId, offset, isKnown ? epoch : LeaderEpochs.Unknown);
     }
 
     /// <summary>
@@ -277,6 +275,12 @@ internal sealed class ConsumerFetcher(
             if (target.FetchState.IsEnded || !ReferenceEquals(target.FetchState.Cursor, target.Cursor))
                 continue;
             var code = Problem.ByName(row.ErrorCode);
+            if (code == ErrorCode.None && row.DivergingEpoch is { EndOffset: >= 0 } diverging)
+            {
+                HandleTruncation(target, diverging.Epoch, diverging.EndOffset);
+                continue;
+            }
+
             var problem =
                 code == ErrorCode.None
                     ? HandlePartition(target, row, fetch.Leader)
@@ -315,6 +319,29 @@ internal sealed class ConsumerFetcher(
     }
 
     /// <summary>
+    /// Returns to the first offset that the leader may have lost, as in an unclean election. New records reuse those
+    /// offsets, and would otherwise be skipped.
+    /// </summary>
+    private void HandleTruncation(in PartitionTarget target, int epoch, long endOffset)
+    {
+        var partition = target.FetchState.Partition;
+        var divergence = partition.Epochs.FindDivergence(epoch, endOffset);
+        if (divergence >= target.Cursor.Next)
+        {
+            // The leader lacks the committed epoch, but nothing shows that it has lost a record.
+            partition.Epochs.Clear();
+            return;
+        }
+
+        if (settings.FailOnOffsetOutOfRange)
+            throw new InvalidOffsetException(partition.Id.Name, target.Cursor.Next);
+        ConsumerLog.LogTruncated(_log, settings.Group.GroupId, partition.Id.Name, divergence, target.Cursor.Next);
+        if (partition.Committed > divergence)
+            partition.Committed = OwnedPartition.UnknownOffset;
+        partition.ResetTo(Math.Min(divergence, target.FetchState.ProcessedOffset));
+    }
+
+    /// <summary>
     /// Resets an out-of-range offset: to the log start offset after retention, or to StartAt after truncation. Returns
     /// false if the offset is in range after all, because a new leader had not caught up.
     /// </summary>
@@ -329,7 +356,11 @@ internal sealed class ConsumerFetcher(
         {
             var end = await FindAsync(Position.End).ConfigureAwait(false);
             if (at <= end)
+            {
+                // Apache Kafka returns the same error for an epoch that it does not know.
+                partition.Epochs.Clear();
                 return false;
+            }
 
             // Commits of given offsets never go below the committed offset, so they could not replace an invalid one.
             if (partition.Committed > end)

@@ -473,7 +473,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             {
                 using var linked = CancellationTokenSource.CreateLinkedTokenSource(reader, _closing.Token);
                 var committed = await _offsets.FetchAsync([partition.Id], linked.Token).ConfigureAwait(false);
-                fetchState.Claims.Resolve(committed.GetValueOrDefault(partition.Id.Name, -1));
+                fetchState.Claims.Resolve(committed.GetValueOrDefault(partition.Id.Name)?.Offset ?? -1);
             }
 
             if (fetchState.Claims.RewindUnclaimed())

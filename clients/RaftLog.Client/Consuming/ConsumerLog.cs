@@ -189,4 +189,17 @@ internal static partial class ConsumerLog
         TimeSpan timeout,
         int records
     );
+
+    [LoggerMessage(
+        137,
+        LogLevel.Warning,
+        "Group {Group}: log truncation detected in {Partition}. Records from offset {Divergence} to {Position} were read, but the leader has lost them; resetting to offset {Divergence}"
+    )]
+    internal static partial void LogTruncated(
+        ILogger logger,
+        string group,
+        TopicPartition partition,
+        long divergence,
+        long position
+    );
 }

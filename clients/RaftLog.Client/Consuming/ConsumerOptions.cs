@@ -76,7 +76,8 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// <summary>
     /// True to throw an <see cref="InvalidOffsetException"/> when a partition no longer has the next offset. By default
     /// the consumer logs a warning and continues at the first retained record, or at <see cref="StartAt"/> if the
-    /// offset is beyond the end.
+    /// offset is beyond the end. If the partition has lost records that the group had read, it continues at the first
+    /// lost offset.
     /// </summary>
     public bool FailOnOffsetOutOfRange { get; set; }
 

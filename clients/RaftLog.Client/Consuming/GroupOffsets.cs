@@ -66,18 +66,13 @@ internal sealed class GroupOffsets(
         var started = new List<OwnedPartition>(partitions.Count);
         foreach (var partition in partitions)
         {
-            var known = Math.Max(
-                committed.GetValueOrDefault(partition.Name, OwnedPartition.UnknownOffset),
-                OwnedPartition.UnknownOffset
-            );
-            started.Add(
-                new OwnedPartition(
-                    partition,
-                    partition.TopicId == Guid.Empty ? ids[partition.Topic] : partition.TopicId,
-                    known,
-                    known
-                )
-            );
+            var stored = committed.GetValueOrDefault(partition.Name);
+            var offset = Math.Max(stored?.Offset ?? OwnedPartition.UnknownOffset, OwnedPartition.UnknownOffset);
+            var topicId = partition.TopicId == Guid.Empty ? ids[partition.Topic] : partition.TopicId;
+            var owned = new OwnedPartition(partition, topicId, offset, offset);
+            if (stored is { Offset: > 0 })
+                owned.Epochs.AddCommitted(stored.LeaderEpoch, offset);
+            started.Add(owned);
         }
 
         if (startAt is null)
@@ -160,7 +155,7 @@ internal sealed class GroupOffsets(
             var stored = await FetchStableAsync([.. unchanged.Select(static p => p.Id)], ct, retryDeadline)
                 .ConfigureAwait(false);
             unchanged.RemoveAll(p =>
-                stored.TryGetValue(p.Id.Name, out var offset) && offset >= 0 && offset != p.Committed
+                stored.GetValueOrDefault(p.Id.Name) is { Offset: >= 0 and var offset } && offset != p.Committed
             );
             await SendAsync(unchanged, static p => p.Committable, isRenewal: true, retryDeadline, ct)
                 .ConfigureAwait(false);
@@ -217,6 +212,7 @@ internal sealed class GroupOffsets(
             {
                 PartitionIndex = o.Partition.Id.Partition,
                 CommittedOffset = o.Offset,
+                CommittedLeaderEpoch = o.Partition.Epochs.Before(o.Offset),
             });
             request.Topics.Add(new TxnOffsetCommitRequest.Topic { Name = topic.Key, Partitions = [.. rows] });
         }
@@ -325,6 +321,7 @@ internal sealed class GroupOffsets(
                             {
                                 PartitionIndex = p.Partition.Id.Partition,
                                 CommittedOffset = p.Offset,
+                                CommittedLeaderEpoch = p.Partition.Epochs.Before(p.Offset),
                             }),
                         ],
                     }),
@@ -374,7 +371,7 @@ internal sealed class GroupOffsets(
     /// <exception cref="RaftLogException">
     /// The coordinator did not return the offsets within the call timeout.
     /// </exception>
-    internal async Task<Dictionary<TopicPartition, long>> FetchAsync(
+    internal async Task<Dictionary<TopicPartition, StoredOffset>> FetchAsync(
         IReadOnlyCollection<GroupPartition> partitions,
         CancellationToken ct
     )
@@ -394,7 +391,7 @@ internal sealed class GroupOffsets(
         }
     }
 
-    private async Task<Dictionary<TopicPartition, long>> FetchStableAsync(
+    private async Task<Dictionary<TopicPartition, StoredOffset>> FetchStableAsync(
         IReadOnlyCollection<GroupPartition> partitions,
         CancellationToken ct,
         RetryDeadline? retryDeadline = null
@@ -442,7 +439,10 @@ internal sealed class GroupOffsets(
                         ? response.Body.ErrorCode
                         : rows.Find(static p => p.Row.ErrorCode != ErrorCode.None).Row?.ErrorCode ?? ErrorCode.None;
                 if (code == ErrorCode.None)
-                    return rows.ToDictionary(static p => p.Partition, static p => p.Row.CommittedOffset);
+                    return rows.ToDictionary(
+                        static p => p.Partition,
+                        static p => new StoredOffset(p.Row.CommittedOffset, p.Row.CommittedLeaderEpoch, p.Row.Metadata)
+                    );
                 coordinator.InvalidateOnError(code);
                 problem = new Problem(code);
             }

@@ -37,6 +37,8 @@ internal sealed class OwnedPartition
     /// </summary>
     internal Guid TopicId { get; }
 
+    internal LeaderEpochs Epochs { get; } = new();
+
     internal PartitionFetchState FetchState => _fetchState;
 
     /// <summary>
@@ -134,7 +136,7 @@ internal sealed class OwnedPartition
     internal bool IsOf(string topic, Guid topicId) => topicId == Guid.Empty ? Id.Topic == topic : TopicId == topicId;
 
     internal PartitionCursor NewCursor(long offset) =>
-        new(Id.Partition, offset, long.MaxValue) { Rotation = _rotation };
+        new(Id.Partition, offset, long.MaxValue) { Rotation = _rotation, Epochs = Epochs };
 
     internal void ResetTo(long offset)
     {

@@ -4,4 +4,10 @@ namespace RaftLog.Client.Reading;
 /// <param name="Name">The partition.</param>
 /// <param name="TopicId">Empty if the brokers have no topic ids.</param>
 /// <param name="Offset">The offset to fetch.</param>
-internal readonly record struct FetchPosition(TopicPartition Name, Guid TopicId, long Offset);
+/// <param name="LastEpoch">The leader epoch of the record before the offset, for the broker to validate.</param>
+internal readonly record struct FetchPosition(
+    TopicPartition Name,
+    Guid TopicId,
+    long Offset,
+    int LastEpoch = LeaderEpochs.Unknown
+);

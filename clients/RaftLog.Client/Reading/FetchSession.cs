@@ -74,11 +74,11 @@ internal sealed class FetchSession
         FetchRequest.FetchTopic? topic = null;
         for (var i = 0; i < positions.Length; i++)
         {
-            var (name, topicId, offset) = positions[i];
+            var (name, topicId, offset, lastEpoch) = positions[i];
             var entry = CollectionsMarshal.GetValueRefOrAddDefault(_partitions, name, out var isKnown) ??= new Entry();
-            var isUnchanged = isKnown && entry.Offset == offset;
+            var isUnchanged = isKnown && (entry.Offset, entry.LastEpoch) == (offset, lastEpoch);
             (entry.TopicId, entry.Offset, entry.Index, entry.RequestNumber) = (topicId, offset, i, _requestNumber);
-            (entry.IsReported, entry.HasRecords) = (false, false);
+            (entry.LastEpoch, entry.IsReported, entry.HasRecords) = (lastEpoch, false, false);
             _topicNames[topicId] = name.Topic;
             if (isUnchanged && epoch > OpeningEpoch)
                 continue;
@@ -91,6 +91,7 @@ internal sealed class FetchSession
                 {
                     Partition = name.Partition,
                     FetchOffset = offset,
+                    LastFetchedEpoch = versionMax > LastVersionWithNames ? lastEpoch : LeaderEpochs.Unknown,
                     PartitionMaxBytes = limits.PartitionBytesMax,
                 }
             );
@@ -224,6 +225,8 @@ internal sealed class FetchSession
 
         /// <summary>The fetch offset stored in the broker's session.</summary>
         internal long Offset { get; set; }
+
+        internal int LastEpoch { get; set; }
 
         /// <summary>The last reported high watermark; -1 if unknown.</summary>
         internal long HighWatermark { get; set; } = -1;

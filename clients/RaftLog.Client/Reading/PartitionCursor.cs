@@ -19,6 +19,9 @@ internal sealed class PartitionCursor(int partition, long next, long end)
     /// <summary>Shared by the successive cursors of a partition.</summary>
     internal FetchRotation Rotation { get; init; } = new();
 
+    /// <summary>Receives the leader epoch of each batch; null if the position is not validated.</summary>
+    internal LeaderEpochs? Epochs { get; init; }
+
     /// <summary>True while a fetch for the partition is in flight.</summary>
     internal bool IsFetching { get; set; }
 
@@ -56,6 +59,7 @@ internal sealed class PartitionCursor(int partition, long next, long end)
             // Compaction preserves a batch's last offset, even if it removes all of the records.
             if (!header.IsControl && !isAborted && header.RecordsCount != 0)
                 batches.Add(new FetchedBatch(partition, Next, end, batch));
+            Epochs?.Add(header.PartitionLeaderEpoch, Next, header.LastOffset.Value + 1);
             Next = header.LastOffset.Value + 1;
         }
 

@@ -59,6 +59,9 @@ internal sealed record ClusterView(
     internal bool IsRecreated(string topic, Guid id) =>
         id != Guid.Empty && Topics.TryGetValue(topic, out var known) && known.Id != Guid.Empty && known.Id != id;
 
+    internal PartitionView? Find(TopicPartition partition) =>
+        Topics.GetValueOrDefault(partition.Topic)?.Partitions.ElementAtOrDefault(partition.Partition);
+
     /// <summary>True if the brokers did not know a topic when they were last asked for it.</summary>
     internal bool IsMissing(string topic) =>
         !Topics.TryGetValue(topic, out var known) || known.MissingSince is not null;

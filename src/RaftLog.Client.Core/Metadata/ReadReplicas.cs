@@ -34,7 +34,7 @@ internal sealed class ReadReplicas(RaftLogClientOptions options)
         if (options.ClientRack is null || !_redirects.TryGetValue(partition, out var redirect))
             return false;
         if (
-            Find(view, partition) is { } state
+            view.Find(partition) is { } state
             && state.LeaderEpoch == redirect.LeaderEpoch
             && state.InSyncReplicas.Contains(redirect.Follower)
             && options.TimeProvider.GetElapsedTime(redirect.Since) < options.MetadataAgeMax
@@ -56,6 +56,9 @@ internal sealed class ReadReplicas(RaftLogClientOptions options)
         FetchResponse.PartitionData row
     )
     {
+        // Only the leader can tell a truncation from the lag of a follower.
+        if (row.DivergingEpoch.EndOffset >= 0 && _redirects.TryRemove(partition, out _))
+            return ErrorCode.NotLeaderOrFollower;
         if (row.ErrorCode != ErrorCode.None)
         {
             _redirects.TryRemove(partition, out _);
@@ -68,7 +71,7 @@ internal sealed class ReadReplicas(RaftLogClientOptions options)
 
         if (row.PreferredReadReplica < 0)
             return ErrorCode.None;
-        if (Find(view, partition) is { } state)
+        if (view.Find(partition) is { } state)
             _redirects[partition] = new Redirect(
                 row.PreferredReadReplica,
                 state.LeaderEpoch,
@@ -86,9 +89,6 @@ internal sealed class ReadReplicas(RaftLogClientOptions options)
         Volatile.Write(ref _suspendedAt, options.TimeProvider.GetTimestamp());
         _redirects.Clear();
     }
-
-    private static PartitionView? Find(ClusterView view, TopicPartition partition) =>
-        view.Topics.GetValueOrDefault(partition.Topic)?.Partitions.ElementAtOrDefault(partition.Partition);
 
     private sealed record Redirect(int Follower, int LeaderEpoch, long Since);
 }
