@@ -217,14 +217,14 @@ internal sealed class ConsumerFetcher(
         var view = client.Metadata.View;
         foreach (
             var group in partitions.GroupBy(p =>
-                (p.Id.Topic, Leaderless: view.TryGetLeader(p.Id.Name, out var leader) ? null : p, leader)
+                (p.Id.Topic, p.StartAt, Leaderless: view.TryGetLeader(p.Id.Name, out var leader) ? null : p, leader)
             )
         )
         {
             var lookup = OffsetLookup.FindAsync(
                 client,
                 group.Key.Topic,
-                settings.StartAt,
+                group.Key.StartAt,
                 ct,
                 [.. group.Select(static p => p.Id.Partition)],
                 settings.Limits.Isolation

@@ -88,7 +88,13 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         _membership = settings.Partitions is { } partitions
             ? new FixedMembership(partitions)
             : new GroupMembership(client, settings.Group, coordinator, _changed, PollTimer);
-        _offsets = new GroupOffsets(client, settings.Group, coordinator, _membership)
+        _offsets = new GroupOffsets(
+            client,
+            settings.Group,
+            coordinator,
+            _membership,
+            new StartPositions(settings.StartAt)
+        )
         {
             IsTransactional = settings.AckMode == AckMode.Transactional,
         };
@@ -614,9 +620,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         GroupPartition[] added = [.. target.Partitions.Where(p => !_owned.ContainsKey(p.Name))];
         if (added.Length > 0)
         {
-            var startAt = _settings.FailOnMissingOffset ? null : _settings.StartAt;
             var started = await _offsets
-                .StartAsync(added, startAt, _settings.Limits.Isolation, ct)
+                .StartAsync(added, _settings.FailOnMissingOffset, _settings.Limits.Isolation, ct)
                 .ConfigureAwait(false);
             lock (_earlySeeks)
             {

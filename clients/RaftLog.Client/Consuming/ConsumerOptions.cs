@@ -60,8 +60,8 @@ public sealed record ConsumerOptions<TKey, TValue>
     public AckMode AckMode { get; set; }
 
     /// <summary>
-    /// The start position for partitions without a committed offset, including partitions added later. With
-    /// <see cref="Position.End"/>, records written to a new partition before the consumer discovers it are skipped.
+    /// The start position for partitions without a committed offset. With <see cref="Position.End"/>, a partition that
+    /// is added after the group has started in its topic is read from its first record.
     /// Defaults to <see cref="Position.Earliest"/>.
     /// </summary>
     public Position StartAt { get; set; } = Position.Earliest;

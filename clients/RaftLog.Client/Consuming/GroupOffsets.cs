@@ -14,7 +14,8 @@ internal sealed class GroupOffsets(
     ClientCore client,
     GroupSettings settings,
     Coordinator coordinator,
-    IMembership membership
+    IMembership membership,
+    StartPositions starts
 ) : IDisposable
 {
     private const short FirstStableVersion = 7;
@@ -47,50 +48,68 @@ internal sealed class GroupOffsets(
     internal bool IsTransactional { get; init; }
 
     /// <summary>
-    /// Resolves each partition's start: the committed offset, or else the given position. A partition with a slow
-    /// leader starts at <see cref="OwnedPartition.UnknownOffset"/>, so that it does not delay the others. If the
-    /// position is null, every partition without a committed offset also starts at that unknown offset.
+    /// Resolves each partition's start: the committed offset, or else its start position. A partition with a slow
+    /// leader starts at <see cref="OwnedPartition.UnknownOffset"/>, so that it does not delay the others. If an offset
+    /// is required, every partition without a committed offset also starts at that unknown offset.
     /// </summary>
     /// <exception cref="RaftLogException">
     /// The coordinator did not respond within the call timeout, or a leader rejected the lookup.
     /// </exception>
     internal async Task<List<OwnedPartition>> StartAsync(
         IReadOnlyCollection<GroupPartition> partitions,
-        Position? startAt,
+        bool requiresOffset,
         Isolation isolation,
         CancellationToken ct
     )
     {
         var ids = await TopicIdLookup.FindAsync(client, coordinator, partitions, ct).ConfigureAwait(false);
-        var committed = await FetchAsync(partitions, ct).ConfigureAwait(false);
+        var firsts = starts.NeedsMetadata ? partitions.Select(static p => p with { Partition = 0 }) : [];
+        var committed = await FetchAsync([.. partitions.Union(firsts)], ct).ConfigureAwait(false);
+        foreach (var first in firsts.Distinct())
+        {
+            var metadata = committed.GetValueOrDefault(first.Name)?.Metadata;
+            var count = client.Metadata.View.Topics.GetValueOrDefault(first.Topic)?.Partitions.Length ?? 0;
+            starts.Observe(first.Topic, TopicIdOf(first), count, metadata);
+        }
+
         var started = new List<OwnedPartition>(partitions.Count);
         foreach (var partition in partitions)
         {
             var stored = committed.GetValueOrDefault(partition.Name);
             var offset = Math.Max(stored?.Offset ?? OwnedPartition.UnknownOffset, OwnedPartition.UnknownOffset);
-            var topicId = partition.TopicId == Guid.Empty ? ids[partition.Topic] : partition.TopicId;
-            var owned = new OwnedPartition(partition, topicId, offset, offset);
+            var owned = new OwnedPartition(partition, TopicIdOf(partition), offset, offset)
+            {
+                StartAt = starts.Of(partition.Name),
+                Metadata = starts.MetadataOf(partition.Topic),
+            };
             if (stored is { Offset: > 0 })
                 owned.Epochs.AddCommitted(stored.LeaderEpoch, offset);
             started.Add(owned);
         }
 
-        if (startAt is null)
-            return started;
+        if (!requiresOffset)
+            await LookUpStartsAsync(started, isolation, ct).ConfigureAwait(false);
+        return started;
+
+        Guid TopicIdOf(GroupPartition partition) =>
+            partition.TopicId == Guid.Empty ? ids[partition.Topic] : partition.TopicId;
+    }
+
+    private async Task LookUpStartsAsync(List<OwnedPartition> started, Isolation isolation, CancellationToken ct)
+    {
         using var limit = new CancellationTokenSource(client.Calls.ProbeTimeout, client.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(ct, limit.Token);
         var lookups = started
             .Where(static p => p.Committed < 0)
-            .GroupBy(p => (p.Id.Topic, HasLeader: client.Metadata.View.TryGetLeader(p.Id.Name, out _)))
-            .Select(group => FindStartsAsync(group.Key.Topic, [.. group]));
+            .GroupBy(p => (p.Id.Topic, p.StartAt, HasLeader: client.Metadata.View.TryGetLeader(p.Id.Name, out _)))
+            .Select(group => FindStartsAsync(group.Key.Topic, group.Key.StartAt, [.. group]));
         await Task.WhenAll(lookups).ConfigureAwait(false);
-        return started;
 
-        async Task FindStartsAsync(string topic, OwnedPartition[] fresh)
+        async Task FindStartsAsync(string topic, Position startAt, OwnedPartition[] fresh)
         {
             try
             {
-                var starts = await OffsetLookup
+                var offsets = await OffsetLookup
                     .FindAsync(
                         client,
                         topic,
@@ -101,7 +120,7 @@ internal sealed class GroupOffsets(
                     )
                     .ConfigureAwait(false);
                 foreach (var partition in fresh)
-                    partition.ResetTo(starts[partition.Id.Partition]);
+                    partition.ResetTo(offsets[partition.Id.Partition]);
             }
             catch (Exception e)
                 when (!ct.IsCancellationRequested
@@ -213,6 +232,7 @@ internal sealed class GroupOffsets(
                 PartitionIndex = o.Partition.Id.Partition,
                 CommittedOffset = o.Offset,
                 CommittedLeaderEpoch = o.Partition.Epochs.Before(o.Offset),
+                CommittedMetadata = o.Partition.Metadata,
             });
             request.Topics.Add(new TxnOffsetCommitRequest.Topic { Name = topic.Key, Partitions = [.. rows] });
         }
@@ -322,6 +342,7 @@ internal sealed class GroupOffsets(
                                 PartitionIndex = p.Partition.Id.Partition,
                                 CommittedOffset = p.Offset,
                                 CommittedLeaderEpoch = p.Partition.Epochs.Before(p.Offset),
+                                CommittedMetadata = p.Partition.Metadata,
                             }),
                         ],
                     }),

@@ -37,9 +37,15 @@ internal sealed class OwnedPartition
     /// </summary>
     internal Guid TopicId { get; }
 
-    internal LeaderEpochs Epochs { get; } = new();
-
     internal PartitionFetchState FetchState => _fetchState;
+
+    /// <summary>The position at which the partition starts without a committed offset.</summary>
+    internal required Position StartAt { get; init; }
+
+    /// <summary>The text that is committed with each offset.</summary>
+    internal required string Metadata { get; init; }
+
+    internal LeaderEpochs Epochs { get; } = new();
 
     /// <summary>
     /// True once delivery has stopped because the partition is revoked or lost. A seek ends a <see cref="FetchState"/>

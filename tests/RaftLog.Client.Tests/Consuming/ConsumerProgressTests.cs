@@ -63,6 +63,29 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
     }
 
     [Fact]
+    public async Task A_group_that_started_at_the_end_reads_an_added_partition_from_its_start()
+    {
+        await using var client = broker.Connect();
+        var topic = await client.CreateFilledAsync(1, [0]);
+        var options = Options(topic) with { StartAt = Position.End };
+        await using (var first = client.CreateConsumer(options))
+        {
+            await using var reading = new Background(ct =>
+                Assert.ThrowsAnyAsync<OperationCanceledException>(() => first.ReadAsync(ct).FirstAsync(ct).AsTask())
+            );
+            await Waiting.UntilAsync(() => first.Partitions.Count == 1);
+        }
+
+        await client.Admin.CreatePartitionsAsync(topic, 2, ct: Ct);
+        await using var other = broker.Connect();
+        await Waiting.UntilAsync(async () => (await other.Admin.DescribeTopicAsync(topic, Ct)).Partitions.Count == 2);
+        await other.CreateProducer<string, int>().SendAsync(topic, "k", 1, new() { Partition = 1 }, Ct);
+        await using var next = other.CreateConsumer(options);
+
+        Assert.Equal(1, (await next.ReadAsync(Ct).FirstAsync(Ct)).Value);
+    }
+
+    [Fact]
     public async Task A_member_whose_heartbeats_fail_loses_its_partitions_after_its_session_and_rejoins_after_a_long_outage()
     {
         var (clock, lost, logs) = (new FakeTimeProvider(), new TaskCompletionSource(), new RecordingLogs());
