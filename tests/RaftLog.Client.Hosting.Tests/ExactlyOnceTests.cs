@@ -13,6 +13,30 @@ public sealed class ExactlyOnceTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task No_offset_of_a_deleted_input_is_committed_for_its_successor()
+    {
+        await using var broker = await Records.StartBrokerAsync("old");
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+        await using var admin = new RaftLogClient(broker.BootstrapServers);
+        await using var consumer = client.CreateConsumer<string, string>(
+            new()
+            {
+                GroupId = "billing",
+                Topics = ["orders"],
+                AckMode = AckMode.Transactional,
+            }
+        );
+        await using var producer = client.CreateProducer<string, string>(new() { TransactionalId = "billing-1" });
+        var batch = await consumer.ReadBatchesAsync(Cancel).FirstAsync(Cancel);
+
+        await admin.Admin.DeleteTopicAsync("orders", Cancel);
+        await admin.Admin.CreateTopicAsync(new("orders") { Partitions = 1 }, ct: Cancel);
+        await using var transaction = await producer.BeginTransactionAsync(Cancel);
+
+        await Assert.ThrowsAsync<RaftLogException>(() => transaction.SendOffsetsAsync(batch, Cancel));
+    }
+
+    [Fact]
     public async Task Each_record_has_the_output_of_one_attempt_or_one_dead_letter()
     {
         await using var broker = await StartBrokerAsync("one", "shaky", "bad", "large", "nowhere", "quiet", "two");

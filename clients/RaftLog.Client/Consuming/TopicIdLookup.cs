@@ -79,6 +79,27 @@ internal static class TopicIdLookup
         }
     }
 
+    /// <summary>Returns true if a broker knows each partition's topic under the id that its offsets belong to.</summary>
+    /// <exception cref="CallFailedException">The broker did not respond.</exception>
+    internal static async Task<bool> AreCurrentAsync(
+        BrokerConnection connection,
+        IEnumerable<OwnedPartition> partitions,
+        TimeSpan timeout,
+        CancellationToken ct
+    )
+    {
+        var ids = partitions
+            .Where(static p => p.TopicId != Guid.Empty)
+            .ToLookup(static p => p.Id.Topic, static p => p.TopicId);
+        if (ids.Count == 0)
+            return true;
+        var request = ClusterMetadata.RequestFor([.. ids.Select(static topic => topic.Key)], mayCreate: false);
+        using var response = await connection
+            .CallAsync<MetadataRequest, MetadataResponse>(request, timeout, ct)
+            .ConfigureAwait(false);
+        return !response.Body.Topics.Exists(topic => ids[topic.Name ?? ""].Any(id => IsAnother(topic, id)));
+    }
+
     private static bool IsAnother(MetadataResponse.Topic topic, Guid id) =>
         topic.TopicId == Guid.Empty ? topic.ErrorCode.IsRetriable() : topic.TopicId != id;
 }
