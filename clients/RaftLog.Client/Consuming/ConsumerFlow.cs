@@ -663,7 +663,24 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         if (callback is null || visible.Length == 0)
             return;
         using var call = BeginCall();
-        await callback(new PartitionsChange(this, visible), ct).ConfigureAwait(false);
+
+        // A callback is the application's work, so ProcessingTimeMax applies.
+        var wasWaiting = PollTimer.IsWaiting;
+        PollTimer.SetWaiting(false);
+        try
+        {
+            await callback(new PartitionsChange(this, visible), ct).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException e) when (ct is { CanBeCanceled: true, IsCancellationRequested: false })
+        {
+            // An application takes this exception for its own shutdown, and stops reading without an error.
+            ConsumerLog.CallbackCancelled(_log, e, _settings.Group.GroupId);
+            throw;
+        }
+        finally
+        {
+            PollTimer.SetWaiting(wasWaiting);
+        }
     }
 
     private void Remove(OwnedPartition[] partitions)

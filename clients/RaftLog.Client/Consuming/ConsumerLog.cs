@@ -202,4 +202,11 @@ internal static partial class ConsumerLog
         long divergence,
         long position
     );
+
+    [LoggerMessage(
+        138,
+        LogLevel.Error,
+        "Group {Group}: partition callback was cancelled, but the read was not. The read ends with this exception; read again or dispose the consumer"
+    )]
+    internal static partial void CallbackCancelled(ILogger logger, Exception exception, string group);
 }

@@ -91,7 +91,8 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// exceeded, the consumer leaves the group and rejoins on the next read. Defaults to five minutes.
     /// </summary>
     /// <remarks>
-    /// With <c>RunAsync</c> this limit applies to a handler call that has a backlog of records waiting behind it.
+    /// The limit also applies to a partition callback, and with <c>RunAsync</c> to a handler call that has a backlog of
+    /// records waiting behind it.
     /// </remarks>
     public TimeSpan ProcessingTimeMax { get; set; } = TimeSpan.FromMinutes(5);
 

@@ -18,6 +18,8 @@ internal sealed class PollTimer(TimeProvider time)
 
     internal TimeProvider Time => time;
 
+    internal bool IsWaiting => _isWaiting;
+
     /// <summary>Sets whether the application is waiting for records, which does not count as processing time.</summary>
     internal void SetWaiting(bool isWaiting)
     {

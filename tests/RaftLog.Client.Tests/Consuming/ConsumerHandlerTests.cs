@@ -200,6 +200,49 @@ public class ConsumerHandlerTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         Assert.Equal([1, 2], handled.Where(static offset => offset is 1 or 2));
     }
 
+    [Fact]
+    public async Task A_consumer_whose_assignment_callback_hangs_leaves_its_partitions_to_the_others()
+    {
+        await using var client = broker.Connect();
+        var topic = await FillAsync(client, "a");
+        var (called, never) = (new TaskCompletionSource(), new TaskCompletionSource());
+        await using var hanging = client.CreateConsumer(
+            Options(topic) with
+            {
+                ProcessingTimeMax = TimeSpan.FromMilliseconds(500),
+                OnPartitionsAssigned = (_, ct) =>
+                {
+                    called.TrySetResult();
+                    return new(never.Task.WaitAsync(ct));
+                },
+            }
+        );
+        await using var running = Run(hanging, new(), static (_, _) => Task.CompletedTask);
+        await called.Task.WaitAsync(Ct);
+
+        await Waiting.UntilAsync(async () => (await client.Admin.DescribeGroupAsync(topic, Ct)).Members.Count == 0);
+    }
+
+    [Fact]
+    public async Task A_callback_that_times_out_is_logged_because_it_looks_like_a_cancelled_read()
+    {
+        var logs = new RecordingLogs();
+        await using var client = broker.Connect(o => o.LoggerFactory = logs);
+        var topic = await FillAsync(client, "a");
+        await using var consumer = client.CreateConsumer(
+            Options(topic) with
+            {
+                OnPartitionsAssigned = static (_, _) => throw new TaskCanceledException(),
+            }
+        );
+
+        await Assert.ThrowsAsync<TaskCanceledException>(() => consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask());
+
+        Assert.Contains(logs.Lines, static line =>
+            line.Text.Contains("callback was cancelled", StringComparison.Ordinal)
+        );
+    }
+
     private static async Task<string> FillAsync(RaftLogClient client, params string[] keys)
     {
         var topic = await client.CreateFilledAsync(1, []);
