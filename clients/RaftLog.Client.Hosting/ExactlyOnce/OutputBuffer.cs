@@ -8,13 +8,11 @@ namespace RaftLog.Client.Hosting.ExactlyOnce;
 /// </summary>
 internal sealed class OutputBuffer
 {
-    private const long BatchBytesMax = 4 << 20;
-    private const long BytesMax = 4 * BatchBytesMax;
+    private const long BytesMax = 4 * TransactionSizer.BytesMax;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<OwnedPartition, SortedDictionary<long, HandledRecord>> _partitions = [];
     private long _bytes;
-    private long _batchBytes = BatchBytesMax;
 
     internal bool IsFull => Volatile.Read(ref _bytes) >= BytesMax;
 
@@ -49,7 +47,7 @@ internal sealed class OutputBuffer
     /// <see cref="MarkCommitted"/>. Drops the output of partitions that are no longer assigned, because their new owner
     /// reprocesses the records.
     /// </summary>
-    internal CommitBatch? Next(IEnumerable<OwnedPartition> owned)
+    internal CommitBatch? Next(IEnumerable<OwnedPartition> owned, long bytesMax)
     {
         OwnedPartition[] due = [.. owned.Where(IsDue)];
         lock (_gate)
@@ -64,19 +62,9 @@ internal sealed class OutputBuffer
                 return null;
             var batch = new CommitBatch([], []);
             foreach (var partition in due)
-                batch.Offsets.Add((partition, Take(partition, _batchBytes / due.Length, batch.Records)));
+                batch.Offsets.Add((partition, Take(partition, bytesMax / due.Length, batch.Records)));
             return batch;
         }
-    }
-
-    /// <summary>
-    /// Halves the amount of output per transaction after a failure. The failed transaction may have been too large to
-    /// finish within its timeout, for example under a quota.
-    /// </summary>
-    internal void Shrink()
-    {
-        lock (_gate)
-            _batchBytes = Math.Max(_batchBytes / 2, 1);
     }
 
     /// <summary>
@@ -86,7 +74,6 @@ internal sealed class OutputBuffer
     {
         lock (_gate)
         {
-            _batchBytes = Math.Min(_batchBytes * 2, BatchBytesMax);
             foreach (var record in batch.Records)
                 Remove(record);
             foreach (var (partition, offset) in batch.Offsets)

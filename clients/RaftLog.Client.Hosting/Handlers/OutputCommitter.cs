@@ -30,6 +30,7 @@ internal sealed class OutputCommitter(
     private static readonly TimeSpan DrainTimeMax = TimeSpan.FromSeconds(10);
 
     private readonly OutputBuffer _backlog = new();
+    private readonly TransactionSizer _sizer = new(options.TransactionTimeout);
     private readonly AsyncSignal _due = new();
     private readonly AsyncSignal _progress = new();
     private Producer<byte[], byte[]> _producer = client.CreateProducer(options);
@@ -53,6 +54,8 @@ internal sealed class OutputCommitter(
     internal bool IsBehind => _backlog.IsFull && flow.Owned.Values.Any(_backlog.IsDue);
 
     private TimeProvider Time => client.Options.TimeProvider;
+
+    private TimeSpan ProduceThrottle => client.Core.Services.ProduceThrottle;
 
     /// <inheritdoc cref="OutputBuffer.Put"/>
     internal void Put(
@@ -107,7 +110,7 @@ internal sealed class OutputCommitter(
                 // Error boundary: only this loop can retry.
                 if (ct.IsCancellationRequested)
                     break;
-                _backlog.Shrink();
+                _sizer.OnFailed();
                 if (++_failures >= FailuresMax)
                     status.SetCommitFailure(this, e.Message);
                 HandlerLog.CommitsAgain(log, e, status.Handler);
@@ -139,13 +142,22 @@ internal sealed class OutputCommitter(
     private async Task<bool> TryCommitAsync(CancellationToken ct)
     {
         await ResolveOutcomeAsync(ct).ConfigureAwait(false);
-        if (_backlog.Next(flow.Owned.Values) is not { } batch)
+        if (_backlog.Next(flow.Owned.Values, _sizer.Bytes) is not { } batch)
             return false;
+
+        // A throttle time inside the transaction would count towards its timeout.
+        await Task.Delay(ProduceThrottle, Time, ct).ConfigureAwait(false);
+        var startedAt = Time.GetTimestamp();
         var transaction = await BeginAsync(ct).ConfigureAwait(false);
         _unresolved = (batch, transaction);
         await using (transaction.ConfigureAwait(false))
             await WriteAsync(batch, transaction, ct).ConfigureAwait(false);
         await ResolveOutcomeAsync(ct).ConfigureAwait(false);
+        if (transaction.Outcome == TransactionOutcome.Committed)
+            _sizer.OnCommitted(
+                batch.Records.Sum(static r => r.Bytes),
+                Time.GetElapsedTime(startedAt) + ProduceThrottle
+            );
         return true;
     }
 
@@ -199,7 +211,7 @@ internal sealed class OutputCommitter(
 
             // Make transactions smaller. Each attempt finds only one rejected record, so with full-size transactions
             // many rejected records would delay every commit.
-            _backlog.Shrink();
+            _sizer.OnFailed();
         }
 
         // An open transaction throws other exceptions only for a record's options, or from its custom partitioner.

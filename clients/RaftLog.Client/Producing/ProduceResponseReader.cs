@@ -76,7 +76,8 @@ internal static class ProduceResponseReader
             reader.SkipTaggedSection();
         }
 
-        reader.ReadInt32(); // throttle time
+        if (reader.ReadInt32() != 0)
+            return false; // The response has a throttle time.
         reader.SkipTaggedSection();
         return reader.Remaining == 0;
     }

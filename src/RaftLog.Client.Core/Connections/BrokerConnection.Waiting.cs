@@ -20,9 +20,10 @@ internal sealed partial class BrokerConnection
     private void SetDeadline(PendingCall call)
     {
         var now = Time.GetTimestamp();
-        call.Deadline = now + Ticks(call.Timeout);
+        var start = Math.Max(now, _throttledUntil);
+        call.Deadline = start + Ticks(call.Timeout);
         call.CheckAt = call.LeaderDetector is { } leaderDetector
-            ? Math.Min(call.Deadline, now + Ticks(leaderDetector.InitialDelay))
+            ? Math.Min(call.Deadline, start + Ticks(leaderDetector.InitialDelay))
             : call.Deadline;
         Arm(call.CheckAt, now);
     }
@@ -70,6 +71,7 @@ internal sealed partial class BrokerConnection
                 Arm(call.CheckAt, now);
         }
 
+        CheckThrottle(now);
         CheckIdle();
     }
 

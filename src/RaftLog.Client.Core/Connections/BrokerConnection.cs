@@ -178,7 +178,12 @@ internal sealed partial class BrokerConnection : IDisposable
     {
         // The body is not null when TryDecode returns Done.
         if (ResponseDecoder.TryDecode(frame.Memory, api, version, out _, out var body) == DecodeStatus.Done)
+        {
+            if (body is IThrottledResponse throttled)
+                Throttle(api, throttled.ThrottleTimeMs);
             return (TResponse)body!;
+        }
+
         var problem = new Problem(
             ErrorCode.NetworkException,
             _address.ToString(),
@@ -367,7 +372,8 @@ internal sealed partial class BrokerConnection : IDisposable
             PendingCall? call;
             lock (_gate)
             {
-                if (!_unsentSasl.TryDequeue(out call) && (_isAuthenticating || !_unsent.TryDequeue(out call)))
+                var isHeld = _isAuthenticating || _throttledUntil != 0;
+                if (!_unsentSasl.TryDequeue(out call) && (isHeld || !_unsent.TryDequeue(out call)))
                 {
                     _isSending = _output.WrittenCount > 0;
                     return _isSending;

@@ -5,6 +5,8 @@ namespace RaftLog.Client.Connections;
 /// <summary>State shared by all connections of a client.</summary>
 internal sealed record ConnectionServices(RaftLogClientOptions Options, PayloadPool Frames)
 {
+    private long _produceThrottledUntil;
+
     internal static string Version { get; } = typeof(ConnectionServices).Assembly.GetName().Version?.ToString(3) ?? "0";
 
     /// <summary>Null unless tokens come from an OIDC issuer.</summary>
@@ -14,4 +16,16 @@ internal sealed record ConnectionServices(RaftLogClientOptions Options, PayloadP
 
     /// <summary>True once a stream to a broker has opened, which shows that the TLS options are right.</summary>
     internal bool HasConnected { get; set; }
+
+    /// <summary>The time until no broker throttles this client's produce requests any more.</summary>
+    internal TimeSpan ProduceThrottle =>
+        Volatile.Read(ref _produceThrottledUntil) is var until
+        && Options.TimeProvider.GetTimestamp() is var now
+        && until > now
+            ? Options.TimeProvider.GetElapsedTime(now, until)
+            : TimeSpan.Zero;
+
+    /// <summary>Two racing calls may keep the shorter time, which only ends a wait early.</summary>
+    internal void NoteProduceThrottle(long until) =>
+        Volatile.Write(ref _produceThrottledUntil, Math.Max(until, Volatile.Read(ref _produceThrottledUntil)));
 }
