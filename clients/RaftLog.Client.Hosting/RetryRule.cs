@@ -10,6 +10,7 @@ namespace RaftLog.Client.Hosting;
 /// <remarks>
 /// Only <see cref="RetryForever"/> applies to a schema registry outage, and to a deserializer's I/O error. A rule for
 /// <see cref="Exception"/> itself applies to a deserializer only if the exception proves that the record is malformed.
+/// Nor does it apply to output that the cluster or the registry refuses for every record, such as an incompatible schema.
 /// </remarks>
 public sealed record RetryRule
 {
@@ -127,11 +128,11 @@ public sealed record RetryRule
     /// <summary>Runs the application's predicate, which may throw.</summary>
     internal bool Matches(Failure failure)
     {
-        // A rule that names the type of an unknown exception declares that the exception is the record's fault.
+        // A rule that names the type of such an exception declares that the exception is the record's fault.
         var mayApply =
             !failure.IsTransient
             || FinalAction == FinalAction.KeepRetrying
-            || (failure.Kind == FailureKind.Unknown && _exceptionType != typeof(Exception));
+            || (failure.Kind is FailureKind.Unknown or FailureKind.Output && _exceptionType != typeof(Exception));
         return mayApply
             && _exceptionType.IsInstanceOfType(failure.Reason)
             && _predicate?.Invoke(failure.Reason) != false;

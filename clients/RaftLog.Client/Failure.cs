@@ -25,7 +25,7 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
     private static readonly ConditionalWeakTable<Exception, object?> MarkedMalformed = [];
 
     /// <summary>True if the record may be valid. Such a record is neither skipped nor dead-lettered.</summary>
-    internal bool IsTransient => Kind is FailureKind.Outage or FailureKind.Unknown;
+    internal bool IsTransient => Kind is FailureKind.Outage or FailureKind.Output or FailureKind.Unknown;
 
     /// <summary>Completes "the record …" in a health report.</summary>
     internal string StallReason =>
@@ -46,14 +46,15 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
         );
 
     /// <summary>
-    /// A handler's exception counts against its record, unless the schema registry is unavailable or a flush has
-    /// reported a failure that may be another caller's.
+    /// A handler's exception counts against its record, unless the schema registry or the cluster has failed, or a flush
+    /// has reported a failure that may be another caller's.
     /// </summary>
     internal static Failure OfHandler(Exception reason) =>
         new(
             reason,
             HasCause(reason, static e => e is RaftLogException { IsUnattributed: true } || IsRegistryOutage(e))
-                ? FailureKind.Outage
+                    ? FailureKind.Outage
+                : HasCause(reason, IsOutputRefused) ? FailureKind.Output
                 : FailureKind.Handler
         );
 
@@ -88,6 +89,19 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
                 or InvalidCastException
         || Array.Exists(ParserExceptions, name => IsA(e, name))
         || RegistryStatusOf(e) == HttpStatusCode.NotFound; // the record names an unknown schema
+
+    private static bool IsOutputRefused(Exception e) =>
+        IsA(e, RegistryException)
+        || e
+            is RaftLogException { IsRetriable: true }
+                or RaftLogException
+                {
+                    ErrorCode: ErrorCode.UnknownTopicOrPartition
+                        or ErrorCode.TopicAuthorizationFailed
+                        or ErrorCode.ClusterAuthorizationFailed
+                        or ErrorCode.TransactionalIdAuthorizationFailed
+                        or ErrorCode.SaslAuthenticationFailed
+                };
 
     private static bool IsRegistryOutage(Exception e) =>
         IsA(e, RegistryException)

@@ -12,6 +12,12 @@ internal enum FailureKind
     /// <summary>A dependency failed, such as a schema registry. The record waits.</summary>
     Outage,
 
+    /// <summary>
+    /// The handler could not write its output for a reason that other records share, such as a rejected schema or a
+    /// missing ACL. The record waits.
+    /// </summary>
+    Output,
+
     /// <summary>A deserializer threw an exception that proves nothing about the record. The record waits.</summary>
     Unknown,
 }

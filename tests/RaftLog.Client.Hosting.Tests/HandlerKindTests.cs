@@ -199,6 +199,26 @@ public sealed class HandlerKindTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
+    public async Task Records_wait_while_their_output_is_refused_for_every_record(HandlerKind kind)
+    {
+        await using var broker = await StartBrokerAsync("valid");
+        var (journal, attempts, isRefused) = (new Journal(), 0, true);
+        await using var application = await AnyHandler.StartAsync(broker, kind, (order, _, ct) =>
+            Interlocked.Increment(ref attempts) > 0 && Volatile.Read(ref isRefused)
+                ? throw new RaftLogException(Protocol.ErrorCode.TopicAuthorizationFailed, "no ACL")
+                : journal.Write(order, ct)
+        );
+
+        await Waiting.UntilAsync(() => Volatile.Read(ref attempts) > 3);
+        await UntilAsync(application, HealthStatus.Unhealthy);
+        Volatile.Write(ref isRefused, false);
+
+        await journal.HasAsync("valid");
+        Assert.Empty(await broker.DeadLettersAsync());
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
     public async Task Malformed_and_failing_records_are_given_up(HandlerKind kind)
     {
         await using var broker = await StartBrokerAsync("unreadable", "failing", "valid");

@@ -158,6 +158,36 @@ public sealed class TelemetryTests
         );
     }
 
+    [Theory]
+    [InlineData(HandlerKind.Record)]
+    [InlineData(HandlerKind.Batch)]
+    [InlineData(HandlerKind.ExactlyOnce)]
+    public async Task A_metric_counts_dead_letters(HandlerKind kind)
+    {
+        var topics = new ConcurrentQueue<object?>();
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = static (instrument, l) =>
+        {
+            if (instrument.Name == "raftlog.client.handler.dead_letters")
+                l.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<long>(
+            (_, _, tags, _) =>
+                topics.Enqueue(tags.ToArray().Single(static t => t.Key == "messaging.destination.name").Value)
+        );
+        listener.Start();
+        await using var broker = await Records.StartBrokerAsync("failing", "valid");
+
+        await using (
+            await AnyHandler.StartAsync(broker, kind, static (order, _, _) =>
+                order.Value == "failing" ? throw new TimeoutException() : default
+            )
+        )
+            await Waiting.UntilAsync(() => !topics.IsEmpty);
+
+        Assert.Equal(["orders"], topics);
+    }
+
     [Fact]
     public async Task Metrics_count_sent_rejected_consumed_and_processed_records()
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using RaftLog.Client.Consuming;
 using RaftLog.Client.Hosting.ExactlyOnce;
+using RaftLog.Client.Telemetry;
 using RaftLog.Protocol;
 using RaftLog.Records;
 
@@ -65,6 +66,15 @@ internal sealed class FailedRecords(
             await compressing.Value.SendAsync(topic, key, value!, options, ct).ConfigureAwait(false);
         }
     }
+
+    /// <summary>Counts a dead letter that was written or committed.</summary>
+    internal void CountDeadLetter(OutputRecord letter) =>
+        Instruments.DeadLetters.Add(
+            1,
+            new("messaging.system", "kafka"),
+            new("messaging.consumer.group.name", group),
+            new("messaging.destination.name", letter.Options.Headers?.GetText(DeadLetterHeaders.Topic))
+        );
 
     /// <summary>Builds a record's copy for a topic.</summary>
     internal OutputRecord CopyOf(in ConsumedRecord<byte[], byte[]> record, string topic, Exception reason, int attempts)

@@ -281,8 +281,11 @@ internal sealed class OutputCommitter(
             );
         }
 
-        if (isCommitted)
-            _backlog.MarkCommitted(batch);
         _unresolved = null;
+        if (!isCommitted)
+            return;
+        _backlog.MarkCommitted(batch);
+        foreach (var record in batch.Records.Where(r => r.IsDeadLetter && r.Output[0].Topic == DeadLetterTopic))
+            FailedRecords.CountDeadLetter(record.Output[0]);
     }
 }

@@ -181,7 +181,10 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
             return true;
         }
 
-        await WriteAsync(record, FailedRecords.CopyOf(record, topic, reason, attempt), waiter).ConfigureAwait(false);
+        var copy = FailedRecords.CopyOf(record, topic, reason, attempt);
+        await WriteAsync(record, copy, waiter).ConfigureAwait(false);
+        if (retryTopic is null && Committer is null)
+            FailedRecords.CountDeadLetter(copy);
         if (retryTopic is not null)
             HandlerLog.MovesToRetryTopic(Log, reason, Status.Handler, partition, record.Offset, attempt, topic);
         else if (Committer is not null)

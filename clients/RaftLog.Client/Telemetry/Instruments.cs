@@ -48,6 +48,13 @@ internal static class Instruments
             Seconds
         );
 
+    internal static Counter<long> DeadLetters { get; } =
+        Meter.CreateCounter<long>(
+            "raftlog.client.handler.dead_letters",
+            "{message}",
+            "Records that a hosted handler has written to its dead-letter topic."
+        );
+
     /// <summary>Returns the tags common to all spans and metrics.</summary>
     internal static TagList Tags(string operation, string type, string? topic) =>
         new(
