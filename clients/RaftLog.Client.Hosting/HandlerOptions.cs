@@ -133,12 +133,13 @@ public sealed record HandlerOptions<TKey, TValue>
         RetryRule.Check(RetryRules, hasDeadLetterTopic: DeadLetterTopic is not null);
     }
 
+    internal TopicPattern? ParsePattern() =>
+        string.IsNullOrEmpty(TopicPattern) ? null : new TopicPattern(TopicPattern, TopicPatternRefreshInterval);
+
     private void CheckFailureTopics()
     {
         ArgumentNullException.ThrowIfNull(RetryTopics);
-        var pattern = string.IsNullOrEmpty(TopicPattern)
-            ? null
-            : new TopicPattern(TopicPattern, TopicPatternRefreshInterval);
+        var pattern = ParsePattern();
         HashSet<string> earlier = [];
         for (var i = 0; i < RetryTopics.Count; i++)
         {

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Options;
 using RaftLog.Client.Hosting.ExactlyOnce;
 using RaftLog.Client.Hosting.Handlers;
 using RaftLog.Client.Hosting.Health;
+using RaftLog.Client.Hosting.Setup;
 
 namespace RaftLog.Client.Hosting;
 
@@ -206,18 +207,8 @@ public sealed class RaftLogBuilder
             return (pipeline, CreateSetup);
 
             HandlerSetup CreateSetup(CancellationToken shutdownTimeout) =>
-                new(
-                    [
-                        new QueueLoop<TKey, TValue>(
-                            client.CreateShareConsumer(options),
-                            pipeline,
-                            CallAsync,
-                            shutdownTimeout
-                        ),
-                    ],
-                    options.Topics,
-                    DeadLetterTopic: null,
-                    StuckAfter: options.ProcessingTimeMax
+                new QueueLoop<TKey, TValue>(client, options, status, pipeline, CallAsync, shutdownTimeout).CreateSetup(
+                    LoggerOf(provider)
                 );
         });
 
@@ -333,7 +324,7 @@ public sealed class RaftLogBuilder
                     Log = LoggerOf(provider),
                 };
                 return (handler.Pipeline, ct =>
-                    GroupLoop<TKey, TValue>.SetupOf(Get<RaftLogClient>(provider), handler, ct)
+                    handler.CreateSetup(Get<RaftLogClient>(provider), SubscriptionsOf(provider), ct)
                 );
             }
         );
@@ -350,6 +341,7 @@ public sealed class RaftLogBuilder
         where THandler : class
     {
         Services.TryAddScoped<THandler>();
+        Services.TryAddKeyedSingleton(HandlersKey, static (_, _) => new Subscriptions());
         Services.AddKeyedSingleton(HandlersKey, new HandlerRegistration(typeof(THandler)));
         var id = new object();
         Services.AddKeyedSingleton(id, (provider, _) =>
@@ -364,6 +356,7 @@ public sealed class RaftLogBuilder
             {
                 Registration = $"{method}<{status.Handler}, {typeof(TKey).Name}, {typeof(TValue).Name}>",
                 CreateSetup = createSetup,
+                Subscribe = subscription => SubscriptionsOf(provider).Add(typeof(THandler), subscription),
                 CheckServices = pipeline.CheckAsync<THandler>,
             };
 
@@ -409,6 +402,9 @@ public sealed class RaftLogBuilder
             [.. middleware.Where(m => m.Handler is null || m.Handler == handler).Select(static m => m.Middleware)]
         );
     }
+
+    private Subscriptions SubscriptionsOf(IServiceProvider provider) =>
+        provider.GetRequiredKeyedService<Subscriptions>(HandlersKey);
 
     private T Get<T>(IServiceProvider provider)
         where T : notnull =>

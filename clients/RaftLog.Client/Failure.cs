@@ -58,6 +58,18 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
                 : FailureKind.Handler
         );
 
+    /// <summary>Returns true if the cluster has rejected the client's credentials, or an ACL is missing.</summary>
+    internal static bool IsDenial(Exception e) =>
+        e
+            is RaftLogException
+            {
+                ErrorCode: ErrorCode.TopicAuthorizationFailed
+                    or ErrorCode.GroupAuthorizationFailed
+                    or ErrorCode.ClusterAuthorizationFailed
+                    or ErrorCode.TransactionalIdAuthorizationFailed
+                    or ErrorCode.SaslAuthenticationFailed
+            };
+
     private static bool HasCause(Exception? failure, Func<Exception, bool> matches) =>
         failure switch
         {
@@ -92,16 +104,10 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
 
     private static bool IsOutputRefused(Exception e) =>
         IsA(e, RegistryException)
+        || IsDenial(e)
         || e
             is RaftLogException { IsRetriable: true }
-                or RaftLogException
-                {
-                    ErrorCode: ErrorCode.UnknownTopicOrPartition
-                        or ErrorCode.TopicAuthorizationFailed
-                        or ErrorCode.ClusterAuthorizationFailed
-                        or ErrorCode.TransactionalIdAuthorizationFailed
-                        or ErrorCode.SaslAuthenticationFailed
-                };
+                or RaftLogException { ErrorCode: ErrorCode.UnknownTopicOrPartition };
 
     private static bool IsRegistryOutage(Exception e) =>
         IsA(e, RegistryException)

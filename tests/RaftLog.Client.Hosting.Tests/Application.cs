@@ -115,6 +115,16 @@ internal sealed class Application : IAsyncDisposable
     internal async Task<HealthReportEntry> CheckHealthAsync() =>
         (await _host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancel)).Entries["raftlog"];
 
+    /// <summary>Waits until the health check has a status, and its description contains a text.</summary>
+    internal Task UntilHealthAsync(HealthStatus status, string text = "") =>
+        Waiting.UntilAsync(
+            async () =>
+                await CheckHealthAsync() is var health
+                && health.Status == status
+                && health.Description!.Contains(text, StringComparison.Ordinal),
+            $"the health check is {status}: {text}"
+        );
+
     /// <summary>Shuts the application down gracefully, as Ctrl-C does.</summary>
     public async ValueTask DisposeAsync()
     {

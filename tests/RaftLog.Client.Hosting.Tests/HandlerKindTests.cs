@@ -194,7 +194,7 @@ public sealed class HandlerKindTests
         registry.Failure = null;
 
         await journal.HasAsync("valid");
-        await UntilAsync(application, HealthStatus.Healthy);
+        await application.UntilHealthAsync(HealthStatus.Healthy);
     }
 
     [Theory]
@@ -210,7 +210,7 @@ public sealed class HandlerKindTests
         );
 
         await Waiting.UntilAsync(() => Volatile.Read(ref attempts) > 3);
-        await UntilAsync(application, HealthStatus.Unhealthy);
+        await application.UntilHealthAsync(HealthStatus.Unhealthy);
         Volatile.Write(ref isRefused, false);
 
         await journal.HasAsync("valid");
@@ -251,7 +251,7 @@ public sealed class HandlerKindTests
 
         var heartbeat = kind == HandlerKind.Queue ? "ShareGroupHeartbeat" : "ConsumerGroupHeartbeat";
         broker.Faults.FailNext(heartbeat, "GROUP_AUTHORIZATION_FAILED", times: 100_000);
-        await UntilAsync(application, HealthStatus.Unhealthy);
+        await application.UntilHealthAsync(HealthStatus.Unhealthy);
         await broker.Faults.HealAsync();
 
         // Only a queue has no order to keep.
@@ -260,7 +260,7 @@ public sealed class HandlerKindTests
         await broker.SendAsync("orders", "next");
         await journal.HasAsync("next");
         finish.TrySetResult();
-        await UntilAsync(application, HealthStatus.Healthy);
+        await application.UntilHealthAsync(HealthStatus.Healthy);
     }
 
     [Fact]
@@ -442,9 +442,6 @@ public sealed class HandlerKindTests
         ValueTask<Delivery> EnqueueAsync(int partition, string value, DateTimeOffset timestamp) =>
             producer.EnqueueAsync("retry", "key", value, new() { Partition = partition, Timestamp = timestamp }, Ct);
     }
-
-    private static Task UntilAsync(Application application, HealthStatus status) =>
-        Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == status);
 
     /// <summary>Has a null message, which must not keep a record from being given up.</summary>
     private sealed class DriverException : DbException

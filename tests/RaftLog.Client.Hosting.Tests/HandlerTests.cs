@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using RaftLog.Records;
-using RaftLog.Testing;
+using static RaftLog.Client.Hosting.Tests.Records;
 
 namespace RaftLog.Client.Hosting.Tests;
 
@@ -219,7 +219,7 @@ public sealed class HandlerTests
 
         await Waiting.UntilAsync(() =>
             log.Has(
-                "Warning: Work: dead-letter topic orders.dql does not exist. Unless a broker creates it, a failing record will block later records"
+                "Warning: Work: dead-letter topic orders.dql does not exist. Unless a broker creates it, a failing record will block later records of its key. Create it with retention.ms=-1"
             )
         );
         Assert.Equal(HealthStatus.Healthy, (await application.CheckHealthAsync()).Status);
@@ -414,13 +414,6 @@ public sealed class HandlerTests
             "Forwarding requires a Producer<String, String>, but none is registered. Call AddRaftLog(\"eu\", …).AddProducer<String, String>().",
             rejection.Message
         );
-    }
-
-    private static async Task<EmbeddedBroker> StartBrokerAsync(params string[] values)
-    {
-        var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1, ["orders.dlq"] = 1 } }, Cancel);
-        await broker.SendAsync("orders", values);
-        return broker;
     }
 
     private static async Task<List<ConsumedRecord<byte[], byte[]>>> ReadDeadLettersAsync(RaftLogClient client)

@@ -71,7 +71,7 @@ public sealed class QueueTests
     public async Task A_worker_without_a_coordinator_is_unhealthy_until_it_has_joined()
     {
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Ct);
-        await using var client = await PrepareAsync(broker.BootstrapServers);
+        await using var client = await PrepareAsync(broker.BootstrapServers, ("share.delivery.count.limit", "5"));
         broker.Faults.FailNext("ShareGroupHeartbeat", "COORDINATOR_NOT_AVAILABLE", times: 100_000);
         await using var worker = await Application.StartAsync(
             broker.BootstrapServers,

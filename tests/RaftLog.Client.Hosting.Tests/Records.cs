@@ -12,16 +12,14 @@ internal static class Records
     /// </summary>
     internal static async Task<EmbeddedBroker> StartBrokerAsync(params string[] orders)
     {
-        var options = new EmbeddedBrokerOptions
-        {
-            Topics =
-            {
-                ["orders"] = 1,
-                ["orders.dlq"] = 1,
-                ["invoices"] = 1,
-            },
-        };
+        var options = new EmbeddedBrokerOptions { Topics = { ["orders"] = 1, ["invoices"] = 1 } };
         var broker = await EmbeddedBroker.StartAsync(options, TestContext.Current.CancellationToken);
+        var permanent = new Dictionary<string, string> { ["retention.ms"] = "-1" };
+        await broker.CreateTopicAsync(
+            "orders.dlq",
+            configs: permanent,
+            cancellationToken: TestContext.Current.CancellationToken
+        );
         await broker.SendAsync("orders", orders);
         return broker;
     }

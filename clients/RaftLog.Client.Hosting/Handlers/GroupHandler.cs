@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Hosting.Health;
+using RaftLog.Client.Hosting.Setup;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
@@ -25,8 +26,52 @@ internal sealed class GroupHandler<TKey, TValue>
     /// <summary>Held during each call of a batch handler, which gets one call at a time.</summary>
     internal SemaphoreSlim BatchLock { get; } = new(1);
 
+    /// <summary>Checks the retention of the dead-letter topic, which a broker may create for the first letter.</summary>
+    internal Lazy<Task> AfterFirstDeadLetter { get; private set; } = new(Task.CompletedTask);
+
+    /// <summary>Each retry topic has its own group member, so that its waiting records block no other topic.</summary>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
-    internal void Check()
+    internal HandlerSetup CreateSetup(
+        RaftLogClient client,
+        Subscriptions subscriptions,
+        CancellationToken shutdownTimeout
+    )
+    {
+        Check();
+        var checks = new SetupChecks(client);
+        List<SetupMonitor> monitors =
+        [
+            Monitor(ct => checks.FindFormerRetryTopicAsync(Options.GroupId, subscriptions, ct)),
+            .. Options.RetryTopics.Select(retry => Monitor(ct => checks.FindExpiringRetriesAsync(retry, ct))),
+        ];
+        if (Options.DeadLetterTopic is { } topic)
+        {
+            monitors.Add(Monitor(ct => checks.FindExpiringDeadLettersAsync(topic, ct)));
+            AfterFirstDeadLetter = new(monitors[^1].CheckNowAsync);
+        }
+
+        var subscription = new Subscription(Options.GroupId, Options.Topics)
+        {
+            Pattern = Options.ParsePattern(),
+            RetryTopics = [.. Options.RetryTopics.Select(static retry => retry.Topic)],
+            InstanceId = Options.InstanceId,
+        };
+        var loops = RetryStage
+            .AllOf(Options.RetryTopics)
+            .Select(stage => new GroupLoop<TKey, TValue>(client, this, stage, shutdownTimeout));
+        return new HandlerSetup([.. loops], subscription)
+        {
+            DeadLetterTopic = Options.DeadLetterTopic,
+            StuckAfter = Options.StuckAfter,
+            BacklogTimeout = Options.StuckAfter,
+            Monitors = monitors,
+        };
+
+        SetupMonitor Monitor(Func<CancellationToken, Task<string?>> findProblem) =>
+            new(client, Status, Log, findProblem);
+    }
+
+    private void Check()
     {
         Options.Check();
         Batching?.Options.Check();

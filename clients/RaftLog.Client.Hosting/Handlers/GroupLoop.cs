@@ -21,7 +21,7 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
     private readonly CancellationTokenSource _left;
     private Task? _committing;
 
-    private GroupLoop(
+    internal GroupLoop(
         RaftLogClient client,
         GroupHandler<TKey, TValue> handler,
         RetryStage stage,
@@ -62,28 +62,6 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
     }
 
     private HandlerOptions<TKey, TValue> Options => _handler.Options;
-
-    /// <summary>Each retry topic has its own group member, so that its waiting records block no other topic.</summary>
-    /// <exception cref="ArgumentException">An option is invalid.</exception>
-    internal static HandlerSetup SetupOf(
-        RaftLogClient client,
-        GroupHandler<TKey, TValue> handler,
-        CancellationToken shutdownTimeout
-    )
-    {
-        handler.Check();
-        var options = handler.Options;
-        return new HandlerSetup(
-            [
-                .. RetryStage
-                    .AllOf(options.RetryTopics)
-                    .Select(stage => new GroupLoop<TKey, TValue>(client, handler, stage, shutdownTimeout)),
-            ],
-            [.. options.Topics, .. options.RetryTopics.Select(static retry => retry.Topic)],
-            options.DeadLetterTopic,
-            options.StuckAfter
-        );
-    }
 
     public async Task ConsumeAsync(CancellationToken stopping)
     {

@@ -68,7 +68,7 @@ internal static partial class HandlerLog
     [LoggerMessage(
         206,
         LogLevel.Warning,
-        "{Handler}: dead-letter topic {Topic} does not exist. Unless a broker creates it, a failing record will block later records"
+        "{Handler}: dead-letter topic {Topic} does not exist. Unless a broker creates it, a failing record will block later records of its key. Create it with retention.ms=-1"
     )]
     internal static partial void NoDeadLetterTopic(ILogger logger, string handler, string topic);
 
@@ -152,4 +152,10 @@ internal static partial class HandlerLog
 
     [LoggerMessage(214, LogLevel.Error, "{Handler}: partition callback failed during shutdown. It is not retried")]
     internal static partial void CallbackFailedAtShutdown(ILogger logger, Exception reason, string handler);
+
+    [LoggerMessage(215, LogLevel.Warning, "{Handler}: {Problem}")]
+    internal static partial void SetupProblem(ILogger logger, string handler, string problem);
+
+    [LoggerMessage(216, LogLevel.Debug, "{Handler}: setup check failed. {Reason}")]
+    internal static partial void SetupNotChecked(ILogger logger, string handler, string reason);
 }

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Hosting.Health;
+using RaftLog.Client.Hosting.Setup;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
@@ -22,7 +23,7 @@ internal sealed class HandlerService(RaftLogClient client, HandlerStatus status,
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _shutdownTimeout = new();
-    private HandlerSetup _setup = new([], [], DeadLetterTopic: null, StuckAfter: TimeSpan.MaxValue);
+    private HandlerSetup _setup = new([], new Subscription("", []));
     private Task _running = Task.CompletedTask;
     private Task? _cancelling;
 
@@ -31,6 +32,9 @@ internal sealed class HandlerService(RaftLogClient client, HandlerStatus status,
 
     /// <summary>Validates the options. Its token is cancelled when the shutdown timeout expires.</summary>
     internal required Func<CancellationToken, HandlerSetup> CreateSetup { get; init; }
+
+    /// <summary>Rejects a subscription that conflicts with another handler's.</summary>
+    internal required Action<Subscription> Subscribe { get; init; }
 
     /// <summary>Resolves the handler once. Otherwise a missing service would fail every record.</summary>
     internal required Func<Task> CheckServices { get; init; }
@@ -45,6 +49,7 @@ internal sealed class HandlerService(RaftLogClient client, HandlerStatus status,
         try
         {
             _setup = CreateSetup(_shutdownTimeout.Token);
+            Subscribe(_setup.Subscription);
         }
         catch (ArgumentException e)
         {
@@ -104,12 +109,13 @@ internal sealed class HandlerService(RaftLogClient client, HandlerStatus status,
     private async Task RunAsync()
     {
         var topicMonitor = new MissingTopicMonitor(client, status, log).RunAsync(
-            _setup.Topics,
+            _setup.Subscription.NamedTopics,
             _setup.DeadLetterTopic,
             _stopping.Token
         );
+        var monitors = Task.WhenAll([topicMonitor, .. _setup.Monitors.Select(m => m.RunAsync(_stopping.Token))]);
         await Task.WhenAll(_setup.Loops.Select(loop => RunAsync(loop, _stopping.Token))).ConfigureAwait(false);
-        await topicMonitor.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await monitors.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task RunAsync(IHandlerLoop loop, CancellationToken stopping)

@@ -184,7 +184,11 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
         var copy = FailedRecords.CopyOf(record, topic, reason, attempt);
         await WriteAsync(record, copy, waiter).ConfigureAwait(false);
         if (retryTopic is null && Committer is null)
+        {
             FailedRecords.CountDeadLetter(copy);
+            await handler.AfterFirstDeadLetter.Value.ConfigureAwait(false);
+        }
+
         if (retryTopic is not null)
             HandlerLog.MovesToRetryTopic(Log, reason, Status.Handler, partition, record.Offset, attempt, topic);
         else if (Committer is not null)

@@ -20,12 +20,7 @@ internal sealed class ClusterHealthCheck(RaftLogClient client, IEnumerable<Handl
         }
 
         string[] failures = [.. handlers.Select(static h => h.Describe()).OfType<string>()];
-        string[] warnings =
-        [
-            .. handlers
-                .SelectMany(static h => new[] { h.DescribeMissing(), h.DescribeSlow(), h.DescribePartialFailure() })
-                .OfType<string>(),
-        ];
+        string[] warnings = [.. handlers.SelectMany(static h => h.DescribeWarnings()).Distinct()];
         if (failures.Length + warnings.Length == 0)
             return HealthCheckResult.Healthy($"Cluster {client.ClusterId} is reachable.");
 

@@ -13,6 +13,7 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
     private readonly ConcurrentDictionary<PartitionsChange, long> _callbacks = new();
     private readonly ConcurrentDictionary<string, bool> _missing = new();
     private readonly ConcurrentDictionary<object, string> _commitFailures = new();
+    private readonly ConcurrentDictionary<object, string?> _setupProblems = new();
     private volatile ConsumeFailure? _consumeFailure;
     private volatile ConsumeFailure? _partialFailure;
 
@@ -47,6 +48,9 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
 
     internal void ClearCommitFailure(object committer) => _commitFailures.TryRemove(committer, out _);
 
+    /// <summary>Records the result of a check of the setup; null for no problem.</summary>
+    internal void SetSetupProblem(object check, string? problem) => _setupProblems[check] = problem;
+
     internal void SetTopicMissing(string topic) => _missing[topic] = true;
 
     internal void ClearTopicMissing(string topic) => _missing.TryRemove(topic, out _);
@@ -72,12 +76,27 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
         return ReasonIfRecent(_consumeFailure) is { } cause ? $"{handler}: consuming failed. {cause}" : null;
     }
 
+    /// <summary>Describes the problems that do not stop the handler, or not certainly.</summary>
+    internal IEnumerable<string> DescribeWarnings()
+    {
+        string?[] warnings =
+        [
+            DescribeMissing(),
+            DescribeSlow(),
+            DescribePartialFailure(),
+            .. _setupProblems.Values.Select(Named),
+        ];
+        return warnings.OfType<string>();
+    }
+
+    private string? Named(string? problem) => problem is null ? null : $"{handler}: {problem}";
+
     /// <summary>Describes a recent failure that did not stop the handler; null if there is none.</summary>
-    internal string? DescribePartialFailure() =>
+    private string? DescribePartialFailure() =>
         ReasonIfRecent(_partialFailure) is { } reason ? $"{handler}: {reason}" : null;
 
     /// <summary>Names the topics that do not exist; null when there are none.</summary>
-    internal string? DescribeMissing() =>
+    private string? DescribeMissing() =>
         _missing.IsEmpty
             ? null
             : $"{handler}: missing topic {string.Join(", ", _missing.Keys.Order(StringComparer.Ordinal))}";
@@ -86,7 +105,7 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
     /// Names the records and partition callbacks that have been running for too long, the oldest first; null when there
     /// are none.
     /// </summary>
-    internal string? DescribeSlow()
+    private string? DescribeSlow()
     {
         const int NamedMax = 5;
         var slow = _begun

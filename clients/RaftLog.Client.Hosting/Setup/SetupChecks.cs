@@ -1,0 +1,93 @@
+using System.Globalization;
+
+namespace RaftLog.Client.Hosting.Setup;
+
+/// <summary>
+/// Finds the configs and offsets in a cluster through which a handler would lose failed records. Each check returns the
+/// problem and its fix, or null.
+/// </summary>
+internal sealed class SetupChecks(RaftLogClient client)
+{
+    private const string Retention = "retention.ms";
+    private const string QueueDeadLetters = "errors.deadletterqueue.topic.name";
+    private const string QueueDeliveries = "share.delivery.count.limit";
+
+    /// <summary>A retention that is set on the topic itself is a deliberate choice.</summary>
+    internal async Task<string?> FindExpiringDeadLettersAsync(string topic, CancellationToken ct) =>
+        await RetentionOfAsync(topic, ct).ConfigureAwait(false) is ({ } retention, IsChosen: false)
+            ? $"dead-letter topic {topic} has the default retention, so its letters expire after {retention}. Set {Retention} on the topic: -1 keeps them"
+            : null;
+
+    internal async Task<string?> FindExpiringRetriesAsync(RetryTopic retry, CancellationToken ct) =>
+        await RetentionOfAsync(retry.Topic, ct).ConfigureAwait(false) is ({ } retention, _) && retention <= retry.Delay
+            ? $"retry topic {retry.Topic} has a retention of {retention}, so its records expire before their delay of {retry.Delay}. Raise {Retention}, or shorten the delay"
+            : null;
+
+    /// <summary>A delivery limit that is set on the group is a deliberate choice to discard records.</summary>
+    internal async Task<string?> FindDiscardingQueueAsync(string groupId, CancellationToken ct)
+    {
+        var configs = await client.Admin.DescribeGroupConfigAsync(groupId, ct).ConfigureAwait(false);
+        return
+            configs.TryGetValue(QueueDeadLetters, out var topic)
+            && string.IsNullOrEmpty(topic.Value)
+            && !configs.GetValueOrDefault(QueueDeliveries).IsOverridden
+            ? $"queue {groupId} has no dead-letter topic, so it discards records that keep failing, even in a brief outage. Run raftlog queue create, or set {QueueDeliveries} on the group to accept that"
+            : null;
+    }
+
+    /// <summary>Finds a topic that no member of the group reads, and whose next record is one of the group's retries.</summary>
+    internal async Task<string?> FindFormerRetryTopicAsync(
+        string groupId,
+        Subscriptions subscriptions,
+        CancellationToken ct
+    )
+    {
+        var offsets = await client.Admin.ListGroupOffsetsAsync(groupId, ct).ConfigureAwait(false);
+        var unread = offsets.Where(o => !subscriptions.Include(groupId, o.Key.Topic)).ToList();
+        if (unread.Count == 0)
+            return null;
+        var group = await client.Admin.DescribeGroupAsync(groupId, ct).ConfigureAwait(false);
+        var assigned = group.Members.SelectMany(static m => m.Partitions).Select(static p => p.Topic).ToHashSet();
+        foreach (var topic in unread.GroupBy(static o => o.Key.Topic).Where(t => !assigned.Contains(t.Key)))
+        {
+            var from = Position.AtOffsets(topic.ToDictionary(static o => o.Key.Partition, static o => o.Value));
+            if (await IsRetryAsync(topic.Key, from, groupId, ct).ConfigureAwait(false))
+                return $"records of group {groupId} wait in retry topic {topic.Key}, which no handler reads. Add it to RetryTopics until its lag is 0, or delete the group's offsets in it";
+        }
+
+        return null;
+    }
+
+    private async Task<bool> IsRetryAsync(string topic, Position from, string groupId, CancellationToken ct)
+    {
+        var reader = client.CreateReader<byte[], byte[]>(topic, new() { PartitionBytesMax = 1, FetchBytesMax = 1 });
+        await using (reader.ConfigureAwait(false))
+        {
+            try
+            {
+                await foreach (var record in reader.ReadAsync(from, until: Position.End, ct).ConfigureAwait(false))
+                    return record.Headers.GetText(DeadLetterHeaders.Group) == groupId;
+            }
+            catch (RaftLogException e)
+                when (e.ErrorCode is Protocol.ErrorCode.OffsetOutOfRange or Protocol.ErrorCode.TopicAuthorizationFailed)
+            {
+                // The group has left this topic long ago.
+            }
+
+            return false;
+        }
+    }
+
+    /// <returns>A null retention if time does not expire the topic's records.</returns>
+    private async Task<(TimeSpan? Retention, bool IsChosen)> RetentionOfAsync(string topic, CancellationToken ct)
+    {
+        var configs = await client.Admin.DescribeTopicConfigAsync(topic, ct).ConfigureAwait(false);
+        var retention = configs.GetValueOrDefault(Retention);
+        var expires =
+            long.TryParse(retention.Value, CultureInfo.InvariantCulture, out var ms)
+            && ms >= 0
+            && ms < TimeSpan.MaxValue.Ticks / TimeSpan.TicksPerMillisecond
+            && configs.GetValueOrDefault("cleanup.policy").Value?.Contains("delete", StringComparison.Ordinal) != false;
+        return (expires ? TimeSpan.FromTicks(ms * TimeSpan.TicksPerMillisecond) : null, retention.IsOverridden);
+    }
+}
