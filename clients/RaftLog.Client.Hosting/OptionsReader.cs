@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
@@ -8,14 +7,13 @@ using Microsoft.Extensions.Options;
 namespace RaftLog.Client.Hosting;
 
 /// <summary>
-/// Reads client options from a configuration section and reports all invalid keys together, by full path. Uses no
-/// reflection, so it also works in trimmed and Native AOT applications.
+/// Reads client options from a configuration section.
 /// </summary>
 /// <param name="section">The section.</param>
 /// <param name="application">
 /// The application's root configuration, used to inspect individual providers; null if unavailable.
 /// </param>
-internal sealed class OptionsReader(IConfigurationSection section, IConfiguration? application)
+internal sealed class OptionsReader(IConfigurationSection section, IConfiguration? application) : SectionReader
 {
     private static readonly Dictionary<string, Action<RaftLogClientOptions, string>> ClientKeys = new(
         StringComparer.OrdinalIgnoreCase
@@ -85,7 +83,6 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         [nameof(OidcOptions.CaFile)] = static (o, text) => o.CaFile = text,
     };
 
-    private readonly List<string> _errors = [];
     private ILogger _log = NullLogger.Instance;
 
     /// <exception cref="OptionsValidationException">Some keys are invalid. The exception lists them all.</exception>
@@ -96,7 +93,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         {
             options.BootstrapServers = servers;
             if (section.GetChildren().Any(static c => Is(c, nameof(RaftLogClientOptions.BootstrapServers))))
-                _errors.Add(
+                Errors.Add(
                     $"{section.Path}: its plain value and its {nameof(RaftLogClientOptions.BootstrapServers)} both name brokers. Leave one of them out."
                 );
         }
@@ -104,7 +101,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         {
             // Report a missing section. Otherwise a misspelled section name would silently select the default broker on
             // localhost.
-            _errors.Add(
+            Errors.Add(
                 $"{section.Path}: the configuration has no such section. Add it with a {nameof(RaftLogClientOptions.BootstrapServers)}."
             );
         }
@@ -113,7 +110,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         {
             if (Is(child, nameof(RaftLogClientOptions.BootstrapServers)))
             {
-                if (ReadServers(child) is { } named)
+                if (ReadList(child, "node1:9092,node2:9092") is { } named)
                     options.BootstrapServers = named;
             }
             else if (Is(child, nameof(RaftLogClientOptions.Tls)))
@@ -141,8 +138,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
             }
         }
 
-        if (_errors.Count > 0)
-            throw new OptionsValidationException(section.Path, typeof(RaftLogClientOptions), _errors);
+        ThrowIfInvalid(section, options);
     }
 
     /// <summary>
@@ -159,7 +155,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         }
 
         // JSON null and {} are indistinguishable here, although null may mean "no TLS" and {} "default TLS".
-        _errors.Add(
+        Errors.Add(
             $"{part.Path}: {(part.Value is null ? "null or {}" : "a plain value")} is not valid here. Write {part.Path}:{remedy}."
         );
         return false;
@@ -180,25 +176,6 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         }
 
         return false;
-    }
-
-    /// <summary>Reads the bootstrap servers from a string or a list.</summary>
-    private string? ReadServers(IConfigurationSection key)
-    {
-        IConfigurationSection[] list = [.. key.GetChildren()];
-        if (list.Length == 0)
-            return ValueOf(key);
-        if (
-            key.Value is null
-            && list.All(static c => int.TryParse(c.Key, NumberStyles.None, CultureInfo.InvariantCulture, out _))
-        )
-        {
-            var servers = list.Select(ValueOf).ToList();
-            return servers.Contains(null) ? null : string.Join(',', servers);
-        }
-
-        _errors.Add($"{key.Path}: must be a string or a list of strings. Write node1:9092,node2:9092.");
-        return null;
     }
 
     private void ReadTls(IConfigurationSection part, TlsOptions options)
@@ -266,70 +243,6 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         }
     }
 
-    private void ReadAll<T>(IConfigurationSection part, T options, Dictionary<string, Action<T, string>> keys)
-    {
-        foreach (var child in part.GetChildren())
-            ReadOne(child, options, keys, []);
-    }
-
-    /// <param name="key">A key with its value.</param>
-    /// <param name="options">The options that receive the value.</param>
-    /// <param name="keys">The setters by key name.</param>
-    /// <param name="others">Keys that are read elsewhere.</param>
-    private void ReadOne<T>(
-        IConfigurationSection key,
-        T options,
-        Dictionary<string, Action<T, string>> keys,
-        string[] others
-    )
-    {
-        if (!keys.TryGetValue(key.Key, out var set))
-        {
-            _errors.Add($"{key.Path}: unknown key. {SuggestKey(key.Key, [.. keys.Keys, .. others])}");
-            return;
-        }
-
-        if (ValueOf(key) is not { } value)
-            return;
-        try
-        {
-            set(options, value);
-        }
-        catch (FormatException e)
-        {
-            _errors.Add($"{key.Path}: {e.Message}");
-        }
-    }
-
-    /// <summary>Returns a key's required value. If there is none, records an error and returns null.</summary>
-    private string? ValueOf(IConfigurationSection key)
-    {
-        if (key.GetChildren().Any())
-            _errors.Add($"{key.Path}: expected a single value, found a list or a section.");
-        else if (string.IsNullOrEmpty(key.Value))
-            _errors.Add($"{key.Path}: has no value. Write one, or leave the key out.");
-        else
-            return key.Value;
-        return null;
-    }
-
-    /// <summary>Suggests the closest valid key, or lists all valid keys.</summary>
-    private static string SuggestKey(string written, string[] keys) =>
-        Spelling.Closest(written, keys) is { } meant
-            ? $"Did you mean {meant}?"
-            : $"Valid keys: {string.Join(", ", keys)}.";
-
-    private static bool Is(IConfigurationSection child, string key) =>
-        child.Key.Equals(key, StringComparison.OrdinalIgnoreCase);
-
-    private static TimeSpan Duration(string text) =>
-        // A bare number would parse as days, and the culture-sensitive format also reads the 24 in 24:00:00 as days.
-        TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var value) && text.Contains(':')
-            ? value
-            : throw new FormatException(
-                $"'{text}' is not a time span. Write [days.]hours:minutes:seconds, as in 00:00:30."
-            );
-
     private static TimeSpan DurationOrInfinite(string text) =>
         text.Equals("Infinite", StringComparison.OrdinalIgnoreCase) ? Timeout.InfiniteTimeSpan : Duration(text);
 
@@ -338,21 +251,4 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         Uri.TryCreate(text, UriKind.Absolute, out var url)
             ? url
             : throw new FormatException("is not an absolute URL. Write https://host/path.");
-
-    private static long ParseInteger(string text) =>
-        long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var value)
-            ? value
-            : throw new FormatException($"'{text}' is not an integer.");
-
-    private static bool ParseBoolean(string text) =>
-        bool.TryParse(text, out var value) ? value : throw new FormatException($"'{text}' is neither true nor false.");
-
-    private static T ParseEnum<T>(string text, string what)
-        where T : struct, Enum =>
-        // Enum.Parse alone would also accept numbers and lists.
-        Enum.GetNames<T>().Contains(text, StringComparer.OrdinalIgnoreCase)
-            ? Enum.Parse<T>(text, ignoreCase: true)
-            : throw new FormatException(
-                $"'{text}' is not a valid {what}. Write one of {string.Join(", ", Enum.GetNames<T>())}."
-            );
 }

@@ -45,7 +45,10 @@ public static class RaftLogServiceCollectionExtensions
 
     /// <inheritdoc cref="AddRaftLog(IServiceCollection, IConfigurationSection)"/>
     /// <param name="services">The application's services.</param>
-    /// <param name="configure">Configures the client. Startup fails if an option is invalid.</param>
+    /// <param name="configure">
+    /// Configures the client. If it does not set the bootstrap servers and the section <c>RaftLog</c> does, that section
+    /// is read, and the delegate runs again to override it. Startup fails if an option is invalid.
+    /// </param>
     public static RaftLogBuilder AddRaftLog(this IServiceCollection services, Action<RaftLogClientOptions> configure) =>
         services.AddRaftLog(Options.Options.DefaultName, configure);
 
@@ -108,9 +111,42 @@ public static class RaftLogServiceCollectionExtensions
         return Add(
             services,
             name,
-            (options, provider) => configure(provider, options),
+            (options, provider) =>
+            {
+                if (name.Length == 0)
+                    ConfigureWithDefaultSection(options, provider, configure);
+                else
+                    configure(provider, options);
+            },
             name.Length == 0 ? "AddRaftLog" : $"AddRaftLog(\"{name}\")"
         );
+    }
+
+    /// <summary>
+    /// Reads the default section if only that section names the brokers. A delegate that names them has always been the
+    /// only source of options, and the section may then serve another purpose.
+    /// </summary>
+    private static void ConfigureWithDefaultSection(
+        RaftLogClientOptions options,
+        IServiceProvider provider,
+        Action<IServiceProvider, RaftLogClientOptions> configure
+    )
+    {
+        // A copy of the text tells whether the delegate assigns the property, even if it assigns the default.
+        var isDefault = options.BootstrapServers == new RaftLogClientOptions().BootstrapServers;
+        var unassigned = options.BootstrapServers = new string(options.BootstrapServers);
+        configure(provider, options);
+        var configuration = provider.GetService<IConfiguration>();
+        if (
+            !isDefault
+            || !ReferenceEquals(options.BootstrapServers, unassigned)
+            || configuration?.GetSection(DefaultSection) is not { } section
+        )
+            return;
+        if (section.Value is null && !section.GetSection(nameof(options.BootstrapServers)).Exists())
+            return;
+        new OptionsReader(section, configuration).Read(options);
+        configure(provider, options); // the delegate overrides the section
     }
 
     private static RaftLogBuilder Add(
