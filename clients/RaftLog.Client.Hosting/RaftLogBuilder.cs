@@ -60,6 +60,17 @@ public sealed class RaftLogBuilder
         Services.AddSingleton<IHostedService>(provider => new ProducerService<TKey, TValue>(() =>
             Get<Producer<TKey, TValue>>(provider)
         ));
+        Services.AddKeyedSingleton(HandlersKey, (provider, _) =>
+        {
+            var options = ProducerOptionsOf<TKey, TValue>(provider);
+            var status = new HandlerStatus(
+                $"Producer<{typeof(TKey).Name}, {typeof(TValue).Name}>",
+                Get<RaftLogClient>(provider)
+            );
+            status.CheckSerdes(isWriting: true, options.KeySerializer, options.ValueSerializer);
+            return status;
+        });
+        Services.AddKeyedSingleton<RecordOutput.IProducerTypes>(Name, new RecordOutput.ProducerTypes<TKey, TValue>());
         return this;
     }
 
@@ -200,6 +211,7 @@ public sealed class RaftLogBuilder
         {
             var options = new ShareConsumerOptions<TKey, TValue> { Monitor = status };
             configure(provider, options);
+            status.CheckSerdes(isWriting: false, options.KeyDeserializer, options.ValueDeserializer);
             var (client, pipeline) = (
                 Get<RaftLogClient>(provider),
                 CreatePipeline(provider, typeof(THandler), options.GroupId)
@@ -410,12 +422,14 @@ public sealed class RaftLogBuilder
         where T : notnull =>
         Name.Length == 0 ? provider.GetRequiredService<T>() : provider.GetRequiredKeyedService<T>(Name);
 
+    private ProducerOptions<TKey, TValue> ProducerOptionsOf<TKey, TValue>(IServiceProvider provider) =>
+        provider.GetRequiredService<IOptionsMonitor<ProducerOptions<TKey, TValue>>>().Get(Name);
+
     private Producer<TKey, TValue> CreateProducer<TKey, TValue>(IServiceProvider provider)
     {
-        var options = provider.GetRequiredService<IOptionsMonitor<ProducerOptions<TKey, TValue>>>().Get(Name);
         try
         {
-            return Get<RaftLogClient>(provider).CreateProducer(options);
+            return Get<RaftLogClient>(provider).CreateProducer(ProducerOptionsOf<TKey, TValue>(provider));
         }
         catch (ArgumentException e)
         {

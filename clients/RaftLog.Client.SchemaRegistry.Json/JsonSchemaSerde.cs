@@ -11,7 +11,11 @@ namespace RaftLog.Client.SchemaRegistry;
 /// Serializes JSON in Confluent's wire format, with a JSON Schema that is derived from <typeparamref name="T"/>.
 /// Deserializing does not call the registry. Thread-safe.
 /// </summary>
-public sealed class JsonSchemaSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, IAsyncRecordDeserializer<T>
+public sealed class JsonSchemaSerde<T>
+    : ISerde<T>,
+        IAsyncRecordSerializer<T>,
+        IAsyncRecordDeserializer<T>,
+        ICheckedSerde
 {
     private const string NeedsReflection =
         "This constructor uses reflection. Pass the JsonTypeInfo of a JsonSerializerContext instead.";
@@ -36,7 +40,7 @@ public sealed class JsonSchemaSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, I
     public JsonSchemaSerde(SchemaRegistryClient registry, JsonTypeInfo<T> type, SchemaSerdeOptions? options = null)
     {
         (_json, _strictJson) = (Serdes.Json(type), Serdes.Json(WithRequiredProperties(type)));
-        var derived = new DerivedSchema(type);
+        var derived = Derive(type);
         Schema = derived.Definition;
         var ids = new SchemaIds(registry, options, SchemaFormat.Json);
         _ids = new(async context =>
@@ -63,6 +67,16 @@ public sealed class JsonSchemaSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, I
     public SchemaDefinition Schema { get; init; }
 
     /// <inheritdoc/>
+    /// <remarks>Confluent's serializer obeys Newtonsoft's <c>[JsonIgnore]</c>, so a producer must not publish such a member.</remarks>
+    public IReadOnlyList<SerdeProblem> FindProblems(bool isWriting)
+    {
+        var problems = (_json as ICheckedSerde)?.FindProblems(isWriting) ?? [];
+        return problems.FirstOrDefault(static problem => problem.IsLeak) is { } leak
+            ? throw new ArgumentException($"{leak.Message}.")
+            : problems;
+    }
+
+    /// <inheritdoc/>
     public async ValueTask SerializeAsync(
         T value,
         IBufferWriter<byte> writer,
@@ -85,6 +99,46 @@ public sealed class JsonSchemaSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, I
         SerializationContext context,
         CancellationToken ct
     ) => new(_strictJson.Deserialize(SchemaIds.Read(data, context).Payload.Span, context));
+
+    /// <summary>System.Text.Json cannot export a parameter whose default is the <c>default</c> of a struct.</summary>
+    private static DerivedSchema Derive(JsonTypeInfo<T> type)
+    {
+        try
+        {
+            return new DerivedSchema(type);
+        }
+        catch (JsonException e) when (FindStructDefault(type, []) is { } property)
+        {
+            var (name, declared) = (property.Name, property.PropertyType.Name);
+            throw new ArgumentException(
+                $"No JSON Schema can be derived for the parameter {declared} {name} = default of {property.DeclaringType.Name}. Declare it as {declared}? {name} = null.",
+                nameof(type),
+                e
+            );
+        }
+    }
+
+    private static JsonPropertyInfo? FindStructDefault(JsonTypeInfo contract, HashSet<Type> seen)
+    {
+        var parts = contract
+            .Properties.Select(static each => each.PropertyType)
+            .Concat(contract.PolymorphismOptions?.DerivedTypes.Select(static each => each.DerivedType) ?? [])
+            .Append(contract.ElementType ?? contract.Type);
+        return contract.Properties.FirstOrDefault(static each =>
+            each
+                is {
+                    AssociatedParameter: { HasDefaultValue: true, DefaultValue: null },
+                    PropertyType.IsValueType: true
+                }
+            && Nullable.GetUnderlyingType(each.PropertyType) is null
+        )
+            ?? parts
+                .Where(seen.Add)
+                .Select(part =>
+                    contract.Options.TryGetTypeInfo(part, out var inner) ? FindStructDefault(inner, seen) : null
+                )
+                .FirstOrDefault(static found => found is not null);
+    }
 
     private static Task<int> FindIdAsync(SchemaIds ids, SerializationContext context, SchemaDefinition schema) =>
         ids.FindAsync(

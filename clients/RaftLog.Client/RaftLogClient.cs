@@ -1,6 +1,7 @@
 using RaftLog.Client.Producing;
 using RaftLog.Client.Producing.Transactions;
 using RaftLog.Client.Reading;
+using RaftLog.Client.Serialization;
 
 namespace RaftLog.Client;
 
@@ -43,6 +44,8 @@ public sealed class RaftLogClient : IAsyncDisposable
         options ??= new ProducerOptions<TKey, TValue>();
         var keys = options.KeySerializer ?? Serdes.Default<TKey>(nameof(options.KeySerializer));
         var values = options.ValueSerializer ?? Serdes.Default<TValue>(nameof(options.ValueSerializer));
+        SerdeChecks.LogProblems(Options, isWriting: true, keys, values);
+        (keys, values) = (SerdeChecks.WarnOfNull(keys, Options), SerdeChecks.WarnOfNull(values, Options));
         var settings = options.Check();
         if (settings.Transactions is { } transactions)
         {
@@ -67,6 +70,7 @@ public sealed class RaftLogClient : IAsyncDisposable
         options.Check();
         var keys = options.KeyDeserializer ?? Serdes.Default<TKey>(nameof(options.KeyDeserializer));
         var values = options.ValueDeserializer ?? Serdes.Default<TValue>(nameof(options.ValueDeserializer));
+        SerdeChecks.LogProblems(Options, isWriting: false, keys, values);
         var limits = new FetchLimits(
             options.FetchWaitMax,
             options.FetchBytesMax,
@@ -90,6 +94,7 @@ public sealed class RaftLogClient : IAsyncDisposable
         var settings = options.Check();
         var keys = options.KeyDeserializer ?? Serdes.Default<TKey>(nameof(options.KeyDeserializer));
         var values = options.ValueDeserializer ?? Serdes.Default<TValue>(nameof(options.ValueDeserializer));
+        SerdeChecks.LogProblems(Options, isWriting: false, keys, values);
         var consumer = new Consumer<TKey, TValue>(Core, settings, keys, values);
         Core.Register(consumer);
         return consumer;
@@ -100,6 +105,7 @@ public sealed class RaftLogClient : IAsyncDisposable
     public ShareConsumer<TKey, TValue> CreateShareConsumer<TKey, TValue>(ShareConsumerOptions<TKey, TValue> options)
     {
         ArgumentNullException.ThrowIfNull(options);
+        SerdeChecks.LogProblems(Options, isWriting: false, options.KeyDeserializer, options.ValueDeserializer);
         var consumer = new ShareConsumer<TKey, TValue>(Core, options);
         Core.Register(consumer);
         return consumer;

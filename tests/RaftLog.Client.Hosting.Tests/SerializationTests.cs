@@ -1,11 +1,31 @@
 using System.Buffers;
+using System.Text.Json.Serialization;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace RaftLog.Client.Hosting.Tests;
 
 /// <summary>Handlers use the same serializers, headers and partitioners as plain producers and consumers.</summary>
 public sealed class SerializationTests
 {
+    [Fact]
+    public async Task Output_of_a_derived_type_uses_the_producer_of_its_base_type_whose_problems_are_reported()
+    {
+        await using var broker = await Records.StartBrokerAsync("coffee");
+
+        await using var application = await Application.StartAsync(
+            broker.BootstrapServers,
+            shutdownTime: null,
+            static raftLog =>
+                raftLog
+                    .AddProducer<string, Payment>(static o => o.ValueSerializer = Serdes.Json<Payment>())
+                    .AddExactlyOnceHandler<Pay, string, string>(static o => Application.Configure(o, null))
+        );
+
+        await Waiting.UntilAsync(async () => await broker.ReadAsync("invoices") is ["""{"$type":"paid"}"""]);
+        await application.UntilHealthAsync(HealthStatus.Degraded, "Producer<String, Payment>: Paid.Cents is a field");
+    }
+
     [Fact]
     public async Task Exactly_once_handler_awaits_its_deserializer_and_uses_the_producer_s_serializer_and_partitioner()
     {
@@ -86,5 +106,22 @@ public sealed class SerializationTests
 
         string IDeserializer<string>.Deserialize(ReadOnlySpan<byte> data, in SerializationContext context) =>
             throw new NotSupportedException();
+    }
+
+    [JsonDerivedType(typeof(Paid), "paid")]
+    private abstract class Payment;
+
+    private sealed class Paid : Payment
+    {
+        public int Cents = 5;
+    }
+
+    private sealed class Pay : IExactlyOnceHandler<string, string>
+    {
+        public ValueTask HandleAsync(ConsumedRecord<string, string> record, IRecordOutput output, CancellationToken ct)
+        {
+            output.Add("invoices", record.Key, new Paid());
+            return default;
+        }
     }
 }

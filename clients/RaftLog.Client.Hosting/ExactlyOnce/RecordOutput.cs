@@ -19,6 +19,23 @@ internal sealed class RecordOutput(IServiceProvider services, string cluster) : 
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         var formats = services.GetRequiredService<IOptionsMonitor<ProducerOptions<TKey, TValue>>>().Get(cluster);
+        var hasSerializers =
+            (formats.KeySerializer ?? Serdes.FindDefault<TKey>()) is not null
+            && (formats.ValueSerializer ?? Serdes.FindDefault<TValue>()) is not null;
+
+        // The compiler infers a derived type here, where SendAsync would convert it to the producer's type.
+        if (
+            !hasSerializers
+            && services
+                .GetKeyedServices<IProducerTypes>(cluster)
+                .FirstOrDefault(static types => types.AreBasesOf(typeof(TKey), typeof(TValue)))
+                is { } bases
+        )
+        {
+            bases.Add(this, topic, key, value, options);
+            return;
+        }
+
         var keys = formats.KeySerializer ?? Serdes.Default<TKey>("AddProducer's KeySerializer");
         var values = formats.ValueSerializer ?? Serdes.Default<TValue>("AddProducer's ValueSerializer");
         var record = new SerializedRecord { Headers = options.Headers };
@@ -50,5 +67,25 @@ internal sealed class RecordOutput(IServiceProvider services, string cluster) : 
         lock (_gate)
             _isClosed = true;
         return _records;
+    }
+
+    /// <summary>The types of a registered producer.</summary>
+    internal interface IProducerTypes
+    {
+        bool AreBasesOf(Type key, Type value);
+
+        void Add(RecordOutput output, string topic, object? key, object? value, RecordOptions options);
+    }
+
+    internal sealed class ProducerTypes<TBaseKey, TBaseValue> : IProducerTypes
+    {
+        public bool AreBasesOf(Type key, Type value) =>
+            (key, value) != (typeof(TBaseKey), typeof(TBaseValue))
+            && typeof(TBaseKey).IsAssignableFrom(key)
+            && typeof(TBaseValue).IsAssignableFrom(value);
+
+        // A null key or value is valid.
+        public void Add(RecordOutput output, string topic, object? key, object? value, RecordOptions options) =>
+            output.Add(topic, (TBaseKey)key!, (TBaseValue)value!, options);
     }
 }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Hosting.Health;
 using RaftLog.Client.Hosting.Setup;
+using RaftLog.Client.Serialization;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
@@ -38,6 +39,8 @@ internal sealed class GroupHandler<TKey, TValue>
     )
     {
         Check();
+        SerdeChecks.LogProblems(client.Options, isWriting: false, Options.KeyDeserializer, Options.ValueDeserializer);
+        Status.CheckSerdes(isWriting: false, Options.KeyDeserializer, Options.ValueDeserializer);
         var checks = new SetupChecks(client);
         List<SetupMonitor> monitors =
         [

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using RaftLog.Client.Processing;
+using RaftLog.Client.Serialization;
 
 namespace RaftLog.Client.Hosting.Health;
 
@@ -50,6 +51,13 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
 
     /// <summary>Records the result of a check of the setup; null for no problem.</summary>
     internal void SetSetupProblem(object check, string? problem) => _setupProblems[check] = problem;
+
+    /// <summary>Records the members that serdes would lose.</summary>
+    internal void CheckSerdes(bool isWriting, params object?[] serdes)
+    {
+        foreach (var problem in SerdeChecks.FindProblems(isWriting, serdes))
+            SetSetupProblem(problem, problem);
+    }
 
     internal void SetTopicMissing(string topic) => _missing[topic] = true;
 

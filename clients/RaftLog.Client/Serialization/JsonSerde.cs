@@ -5,9 +5,13 @@ using System.Text.Json.Serialization.Metadata;
 namespace RaftLog.Client.Serialization;
 
 /// <summary>A JSON serde. Caches one writer; concurrent callers create their own.</summary>
-internal sealed class JsonSerde<T>(JsonTypeInfo<T> type, JsonWriterOptions writerOptions = default) : ISerde<T>
+internal sealed class JsonSerde<T>(JsonTypeInfo<T> type, JsonWriterOptions writerOptions = default)
+    : ISerde<T>,
+        ICheckedSerde
 {
     private Utf8JsonWriter? _idle;
+
+    public IReadOnlyList<SerdeProblem> FindProblems(bool isWriting) => JsonContracts.FindProblems(type, isWriting);
 
     public void Serialize(T value, IBufferWriter<byte> writer, in SerializationContext context)
     {

@@ -74,6 +74,20 @@ public static class Serdes
     /// <exception cref="ArgumentException">The type has no built-in serde.</exception>
     internal static ISerde<T> Default<T>(string option)
     {
+        if (FindDefault<T>() is { } serde)
+            return serde;
+        var name = System.Nullable.GetUnderlyingType(typeof(T)) is { } underlying
+            ? $"{underlying.Name}?"
+            : typeof(T).Name;
+        throw new ArgumentException(
+            $"There is no default serde for {name}: set {option}, for example to Serdes.Json(…).",
+            option
+        );
+    }
+
+    /// <summary>Returns the built-in serde for a type; null if there is none.</summary>
+    internal static ISerde<T>? FindDefault<T>()
+    {
         object? serde = null;
         if (typeof(T) == typeof(string))
             serde = String;
@@ -99,14 +113,6 @@ public static class Serdes
             serde = Nullable(Double);
         else if (typeof(T) == typeof(System.Guid?))
             serde = Nullable(Guid);
-        if (serde is not null)
-            return (ISerde<T>)serde;
-        var name = System.Nullable.GetUnderlyingType(typeof(T)) is { } underlying
-            ? $"{underlying.Name}?"
-            : typeof(T).Name;
-        throw new ArgumentException(
-            $"There is no default serde for {name}: set {option}, for example to Serdes.Json(…).",
-            option
-        );
+        return (ISerde<T>?)serde;
     }
 }

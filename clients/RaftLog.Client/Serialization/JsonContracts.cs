@@ -1,0 +1,137 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace RaftLog.Client.Serialization;
+
+/// <summary>
+/// Finds the members that System.Text.Json drops, or treats differently from their Newtonsoft.Json attributes. Trimming
+/// can hide such a member.
+/// </summary>
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A member that is trimmed is not reported.")]
+internal static class JsonContracts
+{
+    private const string NewtonsoftIgnore = "Newtonsoft.Json.JsonIgnoreAttribute";
+    private const string NewtonsoftProperty = "Newtonsoft.Json.JsonPropertyAttribute";
+
+    /// <summary>Returns the contracts of a type and of all types that it contains.</summary>
+    private static List<JsonTypeInfo> Of(JsonTypeInfo root)
+    {
+        const int ContractsMax = 1000; // a generic type can expand without end
+        List<JsonTypeInfo> contracts = [root];
+        HashSet<Type> seen = [root.Type];
+        for (var i = 0; i < contracts.Count && i < ContractsMax; i++)
+        {
+            foreach (var type in PartsOf(contracts[i]).Where(seen.Add))
+            {
+                try
+                {
+                    if (root.Options.TryGetTypeInfo(type, out var contract))
+                        contracts.Add(contract);
+                }
+                catch (Exception e) when (e is InvalidOperationException or NotSupportedException or ArgumentException)
+                {
+                    // The serializer reports an invalid type if a value has it.
+                }
+            }
+        }
+
+        return contracts;
+    }
+
+    /// <summary>Finds the members that are written, although Newtonsoft.Json would leave them out.</summary>
+    private static IEnumerable<string> FindLeaks(JsonTypeInfo root) =>
+        from contract in Of(root)
+        from property in contract.Properties
+        where property.Get is not null && AttributeOf(property.AttributeProvider, NewtonsoftIgnore) is not null
+        select $"{contract.Type.Name}.{property.Name} is published, because System.Text.Json ignores Newtonsoft's [JsonIgnore]. Add System.Text.Json's [JsonIgnore]";
+
+    internal static List<SerdeProblem> FindProblems(JsonTypeInfo root, bool isWriting)
+    {
+        List<string> problems = [];
+        foreach (var contract in Of(root).Where(static each => each.Kind == JsonTypeInfoKind.Object))
+        {
+            var type = contract.Type.Name;
+            foreach (var field in contract.Type.GetFields().Where(field => IsDropped(field, contract)))
+                problems.Add(
+                    $"{type}.{field.Name} is a field, which System.Text.Json drops. Add [JsonInclude] or [JsonIgnore]"
+                );
+            foreach (var property in contract.Properties.Where(static each => each.Get is not null))
+            {
+                if (NewtonsoftNameOf(property) is { } name && name != property.Name)
+                    problems.Add(
+                        $"{type}.{property.Name} is not named {name}, because System.Text.Json ignores Newtonsoft's [JsonProperty]. Add [JsonPropertyName(\"{name}\")]"
+                    );
+                if (!isWriting && IsLeftEmpty(property, contract))
+                    problems.Add(
+                        $"{type}.{property.Name} has no public setter, so it is read as empty. Add a setter or [JsonIgnore]"
+                    );
+            }
+        }
+
+        var leaks = isWriting ? FindLeaks(root) : [];
+        return
+        [
+            .. leaks.Select(static leak => new SerdeProblem(leak) { IsLeak = true }),
+            .. problems.Select(static problem => new SerdeProblem(problem)),
+        ];
+    }
+
+    private static IEnumerable<Type> PartsOf(JsonTypeInfo contract) =>
+        [
+            .. contract
+                .Properties.Where(static p => p is { Get: not null, CustomConverter: null })
+                .Select(static p => p.PropertyType),
+            .. contract.PolymorphismOptions?.DerivedTypes.Select(static each => each.DerivedType) ?? [],
+            .. contract.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary
+                ? contract.Type.GenericTypeArguments
+                : [],
+            .. new[] { contract.Type.GetElementType(), Nullable.GetUnderlyingType(contract.Type) }.OfType<Type>(),
+        ];
+
+    private static bool IsDropped(FieldInfo field, JsonTypeInfo contract) =>
+        !field.IsStatic
+        && !contract.Options.IncludeFields
+        && !field.IsDefined(typeof(JsonIncludeAttribute))
+        && !field.IsDefined(typeof(JsonIgnoreAttribute))
+        && AttributeOf(field, NewtonsoftIgnore) is null;
+
+    /// <summary>A computed property has no state to lose, so only an auto-property counts.</summary>
+    private static bool IsLeftEmpty(JsonPropertyInfo property, JsonTypeInfo contract) =>
+        property is { Set: null, AttributeProvider: PropertyInfo { GetMethod: { } getter } member }
+        && getter.IsDefined(typeof(CompilerGeneratedAttribute))
+        && property.PropertyType != typeof(string)
+        && typeof(IEnumerable).IsAssignableFrom(property.PropertyType)
+        && (
+            property.ObjectCreationHandling
+            ?? contract.PreferredPropertyObjectCreationHandling
+            ?? contract.Options.PreferredObjectCreationHandling
+        ) != JsonObjectCreationHandling.Populate
+        && !contract.Type.IsAbstract
+        && !contract
+            .Type.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+            .SelectMany(static constructor => constructor.GetParameters())
+            .Any(parameter => member.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Null if the property has no such name, or if System.Text.Json's attribute overrides it.</summary>
+    private static string? NewtonsoftNameOf(JsonPropertyInfo property) =>
+        AttributeOf(property.AttributeProvider, NewtonsoftProperty) is { } attribute
+        && property.AttributeProvider?.IsDefined(typeof(JsonPropertyNameAttribute), inherit: false) == false
+            ? attribute
+                .ConstructorArguments.Concat(
+                    attribute
+                        .NamedArguments.Where(static a => a.MemberName == "PropertyName")
+                        .Select(static a => a.TypedValue)
+                )
+                .Select(static argument => argument.Value as string)
+                .FirstOrDefault()
+            : null;
+
+    private static CustomAttributeData? AttributeOf(ICustomAttributeProvider? member, string fullName) =>
+        (member as MemberInfo)?.CustomAttributes.FirstOrDefault(attribute =>
+            attribute.AttributeType.FullName == fullName
+        );
+}

@@ -1,0 +1,52 @@
+using System.Text.Json.Serialization;
+using RaftLog.Client.Tests.Brokers;
+
+namespace RaftLog.Client.Tests.Serialization;
+
+public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
+{
+    [Theory]
+    [InlineData(true, "Line.Discount")]
+    [InlineData(false, "Order.Notes", "Line.Discount")]
+    public void Members_that_json_would_lose_are_named(bool isWriting, params string[] members)
+    {
+        var problems = ((ICheckedSerde)Serdes.Json<Order>()).FindProblems(isWriting);
+
+        Assert.Equal(members, problems.Select(static problem => problem.Message.Split(' ')[0]));
+    }
+
+    [Fact]
+    public async Task A_producer_logs_lost_members_and_the_first_null_memory()
+    {
+        var logs = new RecordingLogs();
+        await using var client = broker.Connect(o => o.LoggerFactory = logs);
+        var topic = await client.CreateFilledAsync(1, []);
+        await using var orders = client.CreateProducer<string, Order>(new() { ValueSerializer = Serdes.Json<Order>() });
+        await using var bytes = client.CreateProducer<string, ReadOnlyMemory<byte>>();
+
+        foreach (var value in new ReadOnlyMemory<byte>[] { Array.Empty<byte>(), null, null })
+            await bytes.SendAsync(topic, "k", value, ct: TestContext.Current.CancellationToken);
+
+        Assert.Single(logs.Lines, static line =>
+            line.Text.Contains("Line.Discount is a field", StringComparison.Ordinal)
+        );
+        Assert.Single(logs.Lines, static line => line.Text.Contains("neither a tombstone", StringComparison.Ordinal));
+    }
+
+    private sealed class Order(List<Line> lines)
+    {
+        public List<Line> Lines { get; } = lines;
+
+        public List<string> Notes { get; } = [];
+
+        public IEnumerable<int> Discounts => Lines.Select(static line => line.Discount + line.Cents);
+    }
+
+    private sealed class Line
+    {
+        public int Discount = 1;
+
+        [JsonInclude]
+        public int Cents = 1;
+    }
+}
