@@ -92,8 +92,8 @@ public sealed record HandlerOptions<TKey, TValue>
     public int UnreadableMax { get; set; } = int.MaxValue;
 
     /// <summary>
-    /// The processing time for one record or partition callback after which the health check reports Degraded. The
-    /// handler is not interrupted. Defaults to five minutes.
+    /// The time after which the health check reports Degraded for a running record or partition callback, or for a
+    /// backlog that does not move. The handler is not interrupted. Defaults to five minutes.
     /// </summary>
     public TimeSpan StuckAfter { get; set; } = TimeSpan.FromMinutes(5);
 

@@ -1,4 +1,5 @@
 using RaftLog.Client.Consuming;
+using RaftLog.Client.Hosting.Health;
 using RaftLog.Client.Processing;
 using RaftLog.Records;
 
@@ -80,10 +81,24 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
         catch (RaftLogException e) when (_worker.Stage.Source is { } retry)
         {
             // Each record of the handler's other topics clears a consume failure, but not a partial failure.
-            _handler.Status.SetPartialFailure($"consuming retry topic {retry.Topic} failed. {e.Message}");
+            _handler.Status.SetPartialFailure(
+                $"consuming retry topic {retry.Topic} failed. {e.Message}",
+                WatchRecovery()
+            );
             throw;
         }
     }
+
+    public Func<bool> WatchRecovery() => _consumer.Flow.WatchRecovery();
+
+    public ValueTask<IEnumerable<Backlog>> FindBacklogsAsync(CancellationToken ct) =>
+        new(
+            from partition in _consumer.Flow.Owned.Values
+            let processed = partition.FetchState.ProcessedOffset
+            let position = _committer is null ? processed : partition.Committed
+            where partition.FetchState.HasUnfinished || position < processed
+            select new Backlog(partition.Id.Name, position)
+        );
 
     public Task LeaveAsync() => _consumer.LeaveAsync();
 
@@ -140,8 +155,12 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
                 group with
                 {
                     IsHosted = true,
-                    OnFailure = e => _handler.Status.SetConsumeFailure(e.Message),
-                    OnPartialFailure = e => _handler.Status.SetPartialFailure(e.Message),
+                    OnFailure = e => _handler.Status.SetConsumeFailure(e.Message, WatchRecovery()),
+                    OnPartialFailure = e =>
+                        _handler.Status.SetPartialFailure(
+                            e.Message,
+                            _consumer.Flow.WatchRecovery(ofEveryPartition: true)
+                        ),
                 },
         };
     }

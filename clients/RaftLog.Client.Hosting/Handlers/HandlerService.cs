@@ -56,7 +56,7 @@ internal sealed class HandlerService(RaftLogClient client, HandlerStatus status,
             throw new InvalidOperationException($"{Registration}: {ExceptionMessages.Of(e)}", e);
         }
 
-        status.StuckAfter = _setup.StuckAfter;
+        (status.StuckAfter, status.BacklogTimeout) = (_setup.StuckAfter, _setup.BacklogTimeout);
         return CheckServices();
     }
 
@@ -113,9 +113,26 @@ internal sealed class HandlerService(RaftLogClient client, HandlerStatus status,
             _setup.DeadLetterTopic,
             _stopping.Token
         );
-        var monitors = Task.WhenAll([topicMonitor, .. _setup.Monitors.Select(m => m.RunAsync(_stopping.Token))]);
+        var monitors = Task.WhenAll([
+            topicMonitor,
+            WatchBacklogsAsync(_stopping.Token),
+            .. _setup.Monitors.Select(m => m.RunAsync(_stopping.Token)),
+        ]);
         await Task.WhenAll(_setup.Loops.Select(loop => RunAsync(loop, _stopping.Token))).ConfigureAwait(false);
         await monitors.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task WatchBacklogsAsync(CancellationToken ct)
+    {
+        var interval = TimeSpan.FromSeconds(Math.Clamp(_setup.BacklogTimeout.TotalSeconds / 4, 0.1, 10));
+        while (true)
+        {
+            await Task.Delay(interval, Time, ct).ConfigureAwait(false);
+            List<Backlog> backlogs = [];
+            foreach (var loop in _setup.Loops)
+                backlogs.AddRange(await loop.FindBacklogsAsync(ct).ConfigureAwait(false));
+            status.Progress.Observe(backlogs);
+        }
     }
 
     private async Task RunAsync(IHandlerLoop loop, CancellationToken stopping)
@@ -131,7 +148,7 @@ internal sealed class HandlerService(RaftLogClient client, HandlerStatus status,
                 catch (Exception e) when (!stopping.IsCancellationRequested)
                 {
                     // Error boundary: the client has exhausted its retries, and only this loop can restart consumption.
-                    status.SetConsumeFailure(e.Message);
+                    status.SetConsumeFailure(e.Message, loop.WatchRecovery());
                     HandlerLog.CannotRead(log, e, status.Handler);
                     await Task.Delay(client.Options.RetryBackoffMax, Time, stopping)
                         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

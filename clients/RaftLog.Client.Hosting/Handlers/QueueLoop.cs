@@ -14,12 +14,17 @@ internal sealed class QueueLoop<TKey, TValue>(
     CancellationToken shutdownTimeout
 ) : IHandlerLoop
 {
+    /// <summary>A queue's backlog counts only while no worker holds any of its records, so this can be short.</summary>
+    private static readonly TimeSpan BacklogTimeout = TimeSpan.FromMinutes(1);
+
     private readonly ShareConsumer<TKey, TValue> _consumer = client.CreateShareConsumer(options);
+    private bool _mayListOffsets = true;
 
     internal HandlerSetup CreateSetup(ILogger log) =>
         new([this], new Subscription(options.GroupId, options.Topics) { IsQueue = true })
         {
             StuckAfter = options.ProcessingTimeMax,
+            BacklogTimeout = BacklogTimeout,
             Monitors =
             [
                 new(client, status, log, ct => new SetupChecks(client).FindDiscardingQueueAsync(options.GroupId, ct)),
@@ -27,6 +32,31 @@ internal sealed class QueueLoop<TKey, TValue>(
         };
 
     public Task ConsumeAsync(CancellationToken stopping) => _consumer.RunAsync(HandleAsync, stopping, shutdownTimeout);
+
+    /// <summary>A share consumer clears its failures itself.</summary>
+    public Func<bool> WatchRecovery() => static () => false;
+
+    /// <summary>Only an idle worker asks the brokers. Apache Kafka does not report the records in flight.</summary>
+    public async ValueTask<IEnumerable<Backlog>> FindBacklogsAsync(CancellationToken ct)
+    {
+        if (status.Progress.TakeActivity() || !_mayListOffsets)
+            return [];
+        try
+        {
+            return from each in await client.Admin.ListShareOffsetsAsync(options.GroupId, ct).ConfigureAwait(false)
+                where
+                    each.Value.InFlight == 0
+                    && each.Value.Lag > each.Value.Waiting
+                    && options.Topics.Contains(each.Key.Topic)
+                select new Backlog(each.Key, each.Value.StartOffset);
+        }
+        catch (RaftLogException e)
+        {
+            // The worker reports an outage itself, and may lack the ACLs for this request.
+            _mayListOffsets = !Failure.IsDenial(e);
+            return [];
+        }
+    }
 
     public Task LeaveAsync() => _consumer.DisposeAsync().AsTask();
 

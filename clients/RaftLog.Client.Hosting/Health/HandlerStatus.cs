@@ -23,6 +23,14 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
     /// <summary>The duration after which an attempt or a partition callback is reported as possibly stuck.</summary>
     internal TimeSpan StuckAfter { get; set; } = TimeSpan.MaxValue;
 
+    /// <summary>The duration after which a backlog that does not move is reported.</summary>
+    internal TimeSpan BacklogTimeout { get; set; } = TimeSpan.MaxValue;
+
+    internal ProgressRule Progress { get; } = new(client.Options.TimeProvider);
+
+    public void CountAttempt(TopicPartition partition, long offset, Exception? failure) =>
+        Progress.CountAttempt(partition, offset, failure);
+
     public void BeginProcessing(TopicPartition partition, long offset) =>
         _begun[(partition, offset)] = client.Options.TimeProvider.GetTimestamp();
 
@@ -38,11 +46,13 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
 
     public void ClearStalled(TopicPartition partition, long offset) => _stalled.TryRemove((partition, offset), out _);
 
-    public void SetConsumeFailure(string reason) =>
-        _consumeFailure = new ConsumeFailure(reason, client.Options.TimeProvider.GetTimestamp());
+    public void SetConsumeFailure(string reason) => SetConsumeFailure(reason, isOver: static () => false);
 
-    internal void SetPartialFailure(string reason) =>
-        _partialFailure = new ConsumeFailure(reason, client.Options.TimeProvider.GetTimestamp());
+    internal void SetConsumeFailure(string reason, Func<bool> isOver) =>
+        _consumeFailure = new ConsumeFailure(reason, client.Options.TimeProvider.GetTimestamp(), isOver);
+
+    internal void SetPartialFailure(string reason, Func<bool> isOver) =>
+        _partialFailure = new ConsumeFailure(reason, client.Options.TimeProvider.GetTimestamp(), isOver);
 
     /// <summary>Records why a committer's transactions keep failing. Each retry topic has its own committer.</summary>
     internal void SetCommitFailure(object committer, string reason) => _commitFailures[committer] = reason;
@@ -81,7 +91,7 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
         if (_commitFailures.Values.FirstOrDefault() is { } failure)
             return $"{handler}: commits are failing. {failure}";
 
-        return ReasonIfRecent(_consumeFailure) is { } cause ? $"{handler}: consuming failed. {cause}" : null;
+        return ReasonUnlessOver(_consumeFailure) is { } cause ? $"{handler}: consuming failed. {cause}" : null;
     }
 
     /// <summary>Describes the problems that do not stop the handler, or not certainly.</summary>
@@ -90,7 +100,8 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
         string?[] warnings =
         [
             DescribeMissing(),
-            DescribeSlow(),
+            DescribeSlow() ?? Named(Progress.DescribeStuckBacklog(BacklogTimeout)),
+            Named(Progress.DescribeFailures()),
             DescribePartialFailure(),
             .. _setupProblems.Values.Select(Named),
         ];
@@ -100,8 +111,7 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
     private string? Named(string? problem) => problem is null ? null : $"{handler}: {problem}";
 
     /// <summary>Describes a recent failure that did not stop the handler; null if there is none.</summary>
-    private string? DescribePartialFailure() =>
-        ReasonIfRecent(_partialFailure) is { } reason ? $"{handler}: {reason}" : null;
+    private string? DescribePartialFailure() => Named(ReasonUnlessOver(_partialFailure));
 
     /// <summary>Names the topics that do not exist; null when there are none.</summary>
     private string? DescribeMissing() =>
@@ -131,13 +141,19 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
         return $"{handler} may be stuck. It has been working on {string.Join(", ", names)}{others}";
     }
 
-    /// <summary>Ignores an old failure: if it had persisted, the client would have reported it again by now.</summary>
-    private string? ReasonIfRecent(ConsumeFailure? failure) =>
+    /// <summary>Also ignores an old failure: if it had persisted, the client would have reported it again by now.</summary>
+    private string? ReasonUnlessOver(ConsumeFailure? failure) =>
         failure is not null
+        && !failure.IsOver()
         && client.Options.TimeProvider.GetElapsedTime(failure.Since)
             < (client.Options.CallTimeout + client.Options.RetryBackoffMax) * 2
             ? failure.Reason
             : null;
 
-    private sealed record ConsumeFailure(string Reason, long Since);
+    private sealed record ConsumeFailure(string Reason, long Since, Func<bool> HasRecovered)
+    {
+        private volatile bool _isOver;
+
+        internal bool IsOver() => _isOver = _isOver || HasRecovered();
+    }
 }

@@ -41,8 +41,10 @@ internal sealed class ConsumerFetcher(
     /// </summary>
     private long? _failingSince;
 
-    /// <summary>True once a fetch has succeeded for some partition.</summary>
-    private bool _hasFetched;
+    private long _successes;
+
+    /// <summary>The number of partitions that were fetched without an error. Thread-safe.</summary>
+    internal long Successes => Volatile.Read(ref _successes);
 
     /// <summary>Lowers the configured bytes per partition, to what the partitions' queues can accept.</summary>
     internal int PartitionBytesMax { get; set; } = int.MaxValue;
@@ -248,7 +250,7 @@ internal sealed class ConsumerFetcher(
                 if (partition.FetchState is { IsEnded: false, ProcessedOffset: OwnedPartition.UnknownOffset })
                     partition.ResetTo(starts[partition.Id.Partition]);
             }
-            catch (RaftLogException e) when (partition.IsUnassigned || (e.IsRetriable && _hasFetched))
+            catch (RaftLogException e) when (partition.IsUnassigned || (e.IsRetriable && _successes > 0))
             {
                 if (!partition.IsUnassigned)
                     ReportUnavailable(e);
@@ -290,12 +292,17 @@ internal sealed class ConsumerFetcher(
                         $"{target.FetchState.Partition.Id.Name} at offset {target.Cursor.Next}: {code.DefaultMessage()}"
                     );
             if (problem is null)
-                _hasHealthyPartition = _hasFetched = true;
+            {
+                (_hasHealthyPartition, target.FetchState.Partition.IsFetchFailing) = (true, false);
+                Volatile.Write(ref _successes, _successes + 1);
+            }
             else if (
                 problem.Code != ErrorCode.OffsetOutOfRange
                 || !await TryResetOffsetAsync(target, reader).ConfigureAwait(false)
             )
+            {
                 Block(target.FetchState, problem, ct);
+            }
         }
 
         if (_blocked.Count == 0)
@@ -397,7 +404,7 @@ internal sealed class ConsumerFetcher(
         if (!problem.MayBeTransient && problem.Code != ErrorCode.OffsetOutOfRange)
             throw _retryDeadline.Failure(problem);
         _failingSince ??= client.Time.GetTimestamp();
-        fetchState.IsBlocked = true;
+        fetchState.IsBlocked = fetchState.Partition.IsFetchFailing = true;
         _blocked.Add(fetchState);
         _metadataRefresh ??= RefreshMetadataAsync(_retryDeadline, problem, ct);
     }

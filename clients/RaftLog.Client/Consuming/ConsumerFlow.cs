@@ -234,6 +234,20 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     internal bool MayProcess(PartitionFetchState fetchState) =>
         fetchState == fetchState.Partition.FetchState && !_membership.Target.IsLost && !_isLeavingAtOnce;
 
+    /// <summary>Returns a thread-safe check of whether a failure that has just occurred is over.</summary>
+    /// <param name="ofEveryPartition">True to also require that no partition's fetch or commit is failing.</param>
+    internal Func<bool> WatchRecovery(bool ofEveryPartition = false)
+    {
+        var fetches = _fetcher.Successes;
+        return () =>
+            _membership.IsStable
+            && (_fetcher.Successes > fetches || (_owned.Count == 0 && !NeedsReconciliation))
+            && (
+                !ofEveryPartition
+                || _owned.Values.All(static p => p is { HasStart: true, IsFetchFailing: false, IsCommitInDoubt: false })
+            );
+    }
+
     /// <summary>Wakes the read loop so that it re-evaluates which partitions to fetch.</summary>
     internal void Wake() => _changed.Set();
 

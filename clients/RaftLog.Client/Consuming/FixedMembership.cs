@@ -8,6 +8,8 @@ internal sealed class FixedMembership(IEnumerable<TopicPartition> partitions) : 
 
     public CommitIdentity? Identity => CommitIdentity.NoMember;
 
+    public bool IsStable => true;
+
     public void Resume(bool dropsFailure)
     {
         // There is no heartbeat loop to start.

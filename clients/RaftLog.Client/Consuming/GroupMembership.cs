@@ -50,6 +50,7 @@ internal sealed class GroupMembership : IMembership
     private RaftLogException? _failure;
     private Task? _running;
     private bool _isClosing;
+    private volatile bool _isFailing;
 
     /// <summary>The timestamp at which the session expires; null if no session is running.</summary>
     private long? _sessionEndsAt;
@@ -98,6 +99,8 @@ internal sealed class GroupMembership : IMembership
     public TargetAssignment Target => _target;
 
     public CommitIdentity? Identity => _identity;
+
+    public bool IsStable => _identity is not null && !_isFailing;
 
     public void Resume(bool dropsFailure)
     {
@@ -227,6 +230,7 @@ internal sealed class GroupMembership : IMembership
             }
 
             var problem = await TryExchangeAsync(request, joining).ConfigureAwait(false);
+            _isFailing = problem is not null;
             Publish();
             respondedAt = time.GetTimestamp();
             if (problem is null)

@@ -9,6 +9,9 @@ internal interface IMembership : IAsyncDisposable
     /// <summary>The member id and epoch for commits; null while commits are not allowed.</summary>
     CommitIdentity? Identity { get; }
 
+    /// <summary>True if the consumer is a member, and its last request to the coordinator has succeeded.</summary>
+    bool IsStable { get; }
+
     /// <summary>Starts the membership, or resumes it after a failure.</summary>
     /// <param name="dropsFailure">True to retry after an unreported failure instead of throwing it.</param>
     /// <exception cref="RaftLogException">The membership has failed since the last call.</exception>

@@ -90,6 +90,9 @@ internal sealed class OwnedPartition
     /// <summary>True if a commit after <see cref="Committed"/> was sent, but not acknowledged.</summary>
     internal bool IsCommitInDoubt { get; set; }
 
+    /// <summary>True if the last fetch of the partition has failed.</summary>
+    internal bool IsFetchFailing { get; set; }
+
     /// <summary>
     /// The last known high watermark, or with read_committed the last stable offset; negative while unknown.
     /// </summary>

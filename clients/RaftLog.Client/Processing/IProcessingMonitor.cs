@@ -7,6 +7,9 @@ internal interface IProcessingMonitor
 
     void EndProcessing(TopicPartition partition, long offset);
 
+    /// <summary>Counts an attempt that was not cancelled. The failure is null for a success.</summary>
+    void CountAttempt(TopicPartition partition, long offset, Exception? failure);
+
     /// <summary>Marks a record as blocked until a dependency recovers or an operator intervenes.</summary>
     void SetStalled(TopicPartition partition, long offset, string reason);
 

@@ -82,6 +82,7 @@ internal sealed class RecordProcessor<TKey, TValue>(
             isDeserialized = true;
             using var attempt = new HandlerAttempt(ct);
             await handle(input, attempt.Token).ConfigureAwait(false);
+            monitor?.CountAttempt(partition, first.Offset, failure: null);
             return null;
         }
         catch (Exception e)
@@ -89,6 +90,7 @@ internal sealed class RecordProcessor<TKey, TValue>(
             // Error boundary: the caller gets any exception of the application as a failure.
             if (ct.IsCancellationRequested)
                 throw new OperationCanceledException("The attempt was cancelled.", e, ct);
+            monitor?.CountAttempt(partition, first.Offset, e);
             return isDeserialized ? Failure.OfHandler(e) : Failure.OfDeserializer(e);
         }
         finally
