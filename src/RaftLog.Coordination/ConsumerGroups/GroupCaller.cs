@@ -5,4 +5,8 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// <param name="Version">The request's API version.</param>
 /// <param name="ClientId">The client id.</param>
 /// <param name="ClientHost">The client's address, in Kafka's format: <c>/10.0.0.7</c>.</param>
-public readonly record struct GroupCaller(IRequestHandle Handle, short Version, string ClientId, string ClientHost);
+public readonly record struct GroupCaller(IRequestHandle Handle, short Version, string ClientId, string ClientHost)
+{
+    /// <summary>The client library's name from ApiVersions (KIP-511); null if the client has sent none.</summary>
+    public string? Software { get; init; }
+}

@@ -4,9 +4,10 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Share;
 
 /// <summary>
-/// Gives every subscriber all partitions of a topic, so that an idle member can take any backlog. If that would make
-/// too many pairs, each partition gets an equal number of the subscribers in turn, and each subscriber at least one
-/// partition. The result is not sticky, because a member can still acknowledge records of a partition that it has lost.
+/// Deals the partitions of each topic to its subscribers in turn, as few to each as possible, like Kafka's assignor. The
+/// Java client acquires records from each of its brokers at once, and their locks expire in its buffer. RaftLog's client
+/// acquires only what it can start, so it gets all partitions, and an idle worker can take any backlog. The result is not
+/// sticky, because a member can still acknowledge records of a partition that it has lost.
 /// </summary>
 internal sealed class ShareAssignment
 {
@@ -15,12 +16,14 @@ internal sealed class ShareAssignment
     /// <summary>The pairs of member and partition per topic. Each pair costs an attempt in every idle fetch.</summary>
     private const int PairsMax = 4096;
 
-    private readonly ILookup<string, TopicIdPartition> _byMember;
+    private const string OwnClient = "raftlog-dotnet";
+
+    private readonly Deal _fewest = new();
+    private readonly Deal _most = new();
 
     internal ShareAssignment(IReadOnlyDictionary<string, ShareGroupMemberMetadataValue> members, TopicView view)
     {
         View = view;
-        List<(string Member, TopicIdPartition Partition)> dealt = [];
         var subscriptions = members
             .SelectMany(
                 static member => member.Value.SubscribedTopicNames,
@@ -35,18 +38,13 @@ internal sealed class ShareAssignment
             List<string> subscribers = [.. subscription];
             var partitions = topic.Partitions.Length;
             var sharingMin = (subscribers.Count + partitions - 1) / partitions;
-            var sharing = Math.Clamp(PairsMax / partitions, sharingMin, subscribers.Count);
-            for (var slot = 0; slot < partitions * sharing; slot++)
-                dealt.Add(
-                    (subscribers[dealt.Count % subscribers.Count], new TopicIdPartition(topic.Id, slot / sharing))
-                );
+            _fewest.Add(topic, subscribers, sharingMin);
+            _most.Add(topic, subscribers, Math.Clamp(PairsMax / partitions, sharingMin, subscribers.Count));
             Topics.Add(topic);
             TopicsHash = unchecked(
                 (TopicsHash * 1_000_003) + BitConverter.ToInt64(topic.Id.ToByteArray()) + partitions
             );
         }
-
-        _byMember = dealt.ToLookup(static pair => pair.Member, static pair => pair.Partition);
     }
 
     /// <summary>The metadata from which the assignment was computed.</summary>
@@ -58,5 +56,27 @@ internal sealed class ShareAssignment
     /// <summary>Changes when a subscribed topic is created, deleted or given more partitions.</summary>
     internal long TopicsHash { get; }
 
-    internal PartitionSet Of(string memberId) => PartitionSet.Of(_byMember[memberId]);
+    /// <summary>Every member gets its fewest partitions, so each partition has a member in any mix of clients.</summary>
+    /// <param name="memberId">The member.</param>
+    /// <param name="software">The member's client library; null if unknown.</param>
+    internal PartitionSet Of(string memberId, string? software) =>
+        PartitionSet.Of(_fewest.Of(memberId).Concat(software == OwnClient ? _most.Of(memberId) : []));
+
+    private sealed class Deal
+    {
+        private readonly Dictionary<string, List<TopicIdPartition>> _byMember = [];
+        private int _dealt;
+
+        internal List<TopicIdPartition> Of(string memberId) => _byMember.GetValueOrDefault(memberId) ?? [];
+
+        /// <summary>Gives each partition of a topic to the next <paramref name="sharing"/> subscribers.</summary>
+        internal void Add(TopicImage topic, List<string> subscribers, int sharing)
+        {
+            for (var slot = 0; slot < topic.Partitions.Length * sharing; slot++)
+            {
+                var member = subscribers[_dealt++ % subscribers.Count];
+                (_byMember[member] = Of(member)).Add(new TopicIdPartition(topic.Id, slot / sharing));
+            }
+        }
+    }
 }

@@ -59,7 +59,7 @@ internal sealed class ShareMemberRules(GroupContext context)
         if (isResubscribed)
             target = Reassign(group, hasNewSubscriptions: true);
         RestartSessionTimer(group, request.MemberId, now);
-        return Reconcile(group, target, request);
+        return Reconcile(group, target, request, caller.Software);
     }
 
     internal void BeginLeading(in DecisionTime now)
@@ -153,14 +153,15 @@ internal sealed class ShareMemberRules(GroupContext context)
     private ShareGroupHeartbeatResponse Reconcile(
         ShareGroup group,
         ShareAssignment target,
-        ShareGroupHeartbeatRequest request
+        ShareGroupHeartbeatRequest request,
+        string? software
     )
     {
         var current = group.AssignmentOf(request.MemberId);
         if (current.MemberEpoch != group.Metadata.Epoch)
         {
             current = new() { MemberEpoch = group.Metadata.Epoch, PreviousMemberEpoch = current.MemberEpoch };
-            foreach (var (topicId, partitions) in target.Of(request.MemberId).ByTopic())
+            foreach (var (topicId, partitions) in target.Of(request.MemberId, software).ByTopic())
                 current.AssignedPartitions.Add(new() { TopicId = topicId, Partitions = partitions });
             group.Write(context.Decision, new ShareAssignmentRecord(group.Id, request.MemberId, current));
         }

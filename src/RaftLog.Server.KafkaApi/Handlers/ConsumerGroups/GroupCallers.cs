@@ -15,5 +15,8 @@ internal static class GroupCallers
             context.Version,
             context.ClientId,
             "/" + ClientIdentity.NormalizeAddress(context.Client.Address.Address)
-        );
+        )
+        {
+            Software = context.Client.Software?.Name,
+        };
 }
