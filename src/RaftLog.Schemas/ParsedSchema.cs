@@ -97,7 +97,7 @@ public abstract class ParsedSchema
     {
         string? warning = null;
         var json = JsonText.Write(writer => warning = Decode(payload, writer, new WorkBudget()));
-        return (json, Conflict ?? warning);
+        return (JsonEscapes.Reduce(json), Conflict ?? warning);
     }
 
     /// <summary>Converts JSON to the bytes that follow a record's schema id.</summary>

@@ -15,6 +15,7 @@ public class TranscodingTests
     [InlineData("AVRO", "['null','string']", "'a'", "020261")]
     [InlineData("AVRO", "['int','long']", "{'long':-1}", "0201")]
     [InlineData("AVRO", Money, "-0.05", "FB")]
+    [InlineData("AVRO", "'string'", "'\U0001F44D\u00A0\\\\u00A0'", "18F09F918DC2A05C7530304130")]
     [InlineData("AVRO", "{'type':'map','values':'float'}", "{'a':1.5}", "0202610000C03F00")]
     [InlineData(
         "PROTOBUF",
