@@ -16,22 +16,10 @@ internal sealed record AvroDecimal(int Precision, int Scale)
         return (unscaled.Sign < 0 ? "-" : "") + (Scale == 0 ? digits : digits.Insert(digits.Length - Scale, "."));
     }
 
-    /// <summary>Converts a JSON number. Returns null if it has an exponent or does not fit without rounding.</summary>
+    /// <summary>Converts a JSON number. Returns null if it does not fit without rounding.</summary>
     internal byte[]? Parse(string number, int? fixedSize)
     {
-        var parts = number.Split('.');
-        var fraction = parts.Length > 1 ? parts[1].TrimEnd('0') : "";
-        var digits = parts[0] + fraction.PadRight(Scale, '0');
-        if (
-            fraction.Length > Scale
-            || digits.TrimStart('-', '0').Length > Precision
-            || !BigInteger.TryParse(
-                digits,
-                NumberStyles.AllowLeadingSign,
-                CultureInfo.InvariantCulture,
-                out var unscaled
-            )
-        )
+        if (ToUnscaled(number) is not { } unscaled)
             return null;
         var bytes = unscaled.ToByteArray(isBigEndian: true);
         var padding = (fixedSize ?? bytes.Length) - bytes.Length;
@@ -41,4 +29,25 @@ internal sealed record AvroDecimal(int Precision, int Scale)
     }
 
     public override string ToString() => $"decimal({Precision}, {Scale})";
+
+    private BigInteger? ToUnscaled(string number)
+    {
+        var (parts, exponent) = (number.Split('e', 'E'), 0);
+        if (
+            parts.Length > 1
+            && !int.TryParse(parts[1], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out exponent)
+        )
+            return null;
+        var mantissa = parts[0].TrimStart('-').Split('.');
+        var fraction = mantissa.ElementAtOrDefault(1) ?? "";
+        var digits = (mantissa[0] + fraction).TrimStart('0');
+        var significant = digits.TrimEnd('0');
+        if (significant.Length == 0)
+            return BigInteger.Zero;
+        var zeros = (long)Scale + exponent - fraction.Length + (digits.Length - significant.Length);
+        if (zeros < 0 || significant.Length + zeros > Precision)
+            return null;
+        var unscaled = BigInteger.Parse(significant, CultureInfo.InvariantCulture) * BigInteger.Pow(10, (int)zeros);
+        return number.StartsWith('-') ? -unscaled : unscaled;
+    }
 }

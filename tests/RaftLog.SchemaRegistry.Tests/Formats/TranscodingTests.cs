@@ -54,6 +54,15 @@ public class TranscodingTests
     }
 
     [Theory]
+    [InlineData("-5e-02", "FB")]
+    [InlineData("0.0120E+2", "78")]
+    [InlineData("0e99", "00")]
+    public void A_decimal_may_have_an_exponent(string json, string hex) =>
+        Assert.Equal(hex, Convert.ToHexString(Encode(Parse("AVRO", Money), json)));
+
+    [Theory]
+    [InlineData("AVRO", Money, "1e-3", "expected decimal(4, 2)")]
+    [InlineData("AVRO", Money, "1e2000000000", "expected decimal(4, 2)")]
     [InlineData("AVRO", Money, "1.234", "expected decimal(4, 2)")]
     [InlineData("AVRO", Money, "'1.23'", "expected decimal(4, 2)")]
     [InlineData("AVRO", "{'type':'record','name':'R','fields':[]}", "{'a':1}", "$.a: record R has no such field")]
