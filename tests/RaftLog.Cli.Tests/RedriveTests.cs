@@ -1,4 +1,5 @@
 using RaftLog.Cli.Queues.Redrive;
+using RaftLog.Cli.Tests.Operating;
 using RaftLog.Primitives;
 using RaftLog.Records;
 
@@ -402,6 +403,43 @@ public class RedriveTests(LiveCluster live)
         await producer.FlushAsync(Ct);
     }
 
+    [Fact]
+    public async Task Unsetting_the_dead_letter_topic_counts_the_jobs_that_it_discards()
+    {
+        await QueueAsync(copies: true, "first");
+        await _scene.DoAsync("topic config set dlq.mailers errors.deadletterqueue.group.enable=false --yes");
+        await _scene.SettleAsync();
+        await _scene.DoAsync("produce orders", "second\n");
+        await RejectAsync(1);
+
+        await Waiting.UntilAsync(async () =>
+            (
+                await _scene.DoAsync("group config unset mailers errors.deadletterqueue.topic.name --dry-run")
+            ).Out.Contains("discard 1 failed job", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task A_letter_stays_if_its_compacted_topic_cannot_be_checked()
+    {
+        await using var own = await LiveCluster.StartAsync(1);
+        var owner = new RedriveTests(own);
+        var scene = owner._scene;
+        await owner.CompactedQueueAsync("a=old");
+        await owner.RejectAsync(1);
+        var alice = await OperatorScenario.AliceAsync(scene);
+        foreach (var resource in (string[])["--topic dlq.mailers", "--group mailers", "--group mailers.redrive"])
+            await scene.DoAsync($"acl add --user alice --operation all {resource}");
+        foreach (var operation in (string[])["write", "describe-configs"])
+            await scene.DoAsync($"acl add --user alice --operation {operation} --topic orders");
+        await owner.SendAsync("a=new");
+
+        (await alice.RunAsync(scene.Own("queue redrive mailers --yes"))).Fails(
+            ExitCode.Failed,
+            "you need Read on the topic"
+        );
+    }
+
     private async Task QueueAsync(bool copies, string value)
     {
         await _scene.DoAsync("queue create mailers orders");
@@ -416,6 +454,11 @@ public class RedriveTests(LiveCluster live)
         await _scene.DoAsync("topic config set orders cleanup.policy=compact min.compaction.lag.ms=3600000 --yes");
         await _scene.DoAsync("queue create mailers orders");
         await _scene.SettleAsync();
+        await SendAsync(records);
+    }
+
+    private async Task SendAsync(params string[] records)
+    {
         await using var producer = live.Client.CreateProducer<string, string>();
         foreach (var pair in records.Select(static record => record.Split('=')))
             await producer.SendAsync(_scene.Orders, pair[0], pair[1], new() { Partition = 0 }, Ct);

@@ -70,11 +70,13 @@ internal sealed class GroupConfigChange : Verb
             { "group", group },
             { "configs", Cell.Table(changes.Select(static c => new Row { { "name", c.Key }, { "after", c.Value } })) },
         };
-        await run.ApplyAsync(
+        var discard = await PendingDeadLetters.DescribeDiscardAsync(admin, group, changes, run.Token);
+        await run.ConfirmIfNeededAndApplyAsync(
             "GroupConfigChange",
-            new Change($"change {summary}", $"Changed {summary}.", row, () =>
+            new Change($"change {summary}{discard}", $"Changed {summary}.", row, () =>
                 admin.AlterGroupConfigAsync(group, changes, run.Token)
-            )
+            ),
+            discard is null ? Confirmation.Never : Confirmation.AtTerminal
         );
     }
 }

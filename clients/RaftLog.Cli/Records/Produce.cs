@@ -12,17 +12,18 @@ internal sealed class Produce : Verb
         + "with %k for the key, %v for the value and %p for the partition. %k and %v may be followed by {hex} or {base64}. A template without %v produces tombstones.";
 
     private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic.");
-    private readonly Option<string?> _key = Values.Text(
+    private readonly Option<string?> _key = Values.Of<string?>(
         "--key",
         "KEY",
         "The key for records that have no key in the input.",
+        static text => RequireUtf8(Values.NotEmpty(text), "%k{hex} in a --format template"),
         "-k"
     );
     private readonly Option<KeyValuePair<string, string>[]> _headers = Values.Repeatable(
         "--header",
         "NAME=VALUE",
         "A header to add to every record. Can be repeated.",
-        Values.ParsePair,
+        static text => Values.ParsePair(RequireUtf8(text, "--format json")),
         "-H"
     );
     private readonly Option<int?> _partition = Values.Number(
@@ -158,6 +159,12 @@ internal sealed class Produce : Verb
             _ when text.Contains('%') => new InputFormat(new LineFormat(text).Read),
             _ => throw new FormatException(@"lines, raw, json, or a template such as '%k\t%v'"),
         };
+
+    /// <summary>The runtime has replaced the invalid bytes of an argument with U+FFFD.</summary>
+    private static string RequireUtf8(string argument, string alternative) =>
+        argument.Contains('\uFFFD')
+            ? throw new FormatException($"UTF-8 text; for other bytes, use {alternative}")
+            : argument;
 
     private async IAsyncEnumerable<OutgoingRecord> ReadAsync(Invocation run, Stream input)
     {

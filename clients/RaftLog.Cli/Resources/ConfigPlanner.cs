@@ -1,4 +1,5 @@
 using System.Globalization;
+using RaftLog.Cli.Groups;
 using RaftLog.Cli.Topics;
 
 namespace RaftLog.Cli.Resources;
@@ -87,9 +88,25 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
                 $"topics: --prune would delete {Phrases.List(unlisted)}, but the export could not see every topic. Export the file from a healthy cluster as a user with Describe on all topics, or remove {ClusterResources.IncompleteKey} from it."
             );
         foreach (var name in unlisted)
-            plan.Add(ResourceKind.Topics, name, ResourceAction.Delete, $"topic {name} with all its records", [], () =>
-                admin.DeleteTopicAsync(name, ct)
+            plan.Add(
+                ResourceKind.Topics,
+                name,
+                ResourceAction.Delete,
+                await DescribeDeletionAsync(name, current[name]),
+                [],
+                () => admin.DeleteTopicAsync(name, ct)
             );
+    }
+
+    /// <summary>A dead-letter topic is easily left out of a file, and holds the only copy of each failed job.</summary>
+    private async Task<string> DescribeDeletionAsync(string name, TopicResource topic)
+    {
+        if (!plan.Prunes || !AreEqual("true", topic.Configs.GetValueOrDefault(Configs.TopicConfigs.AcceptsDeadLetters)))
+            return $"topic {name} with all its records";
+        var letters =
+            (await admin.ListOffsetsAsync(name, Position.End, ct)).Values.Sum()
+            - (await admin.ListOffsetsAsync(name, Position.Earliest, ct)).Values.Sum();
+        return $"dead-letter topic {name} with {DisplayFormat.Count(letters, "failed job")}";
     }
 
     /// <summary>Brokers may return a value in another spelling than it was set in.</summary>
@@ -209,17 +226,22 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
             plan.Errors.Add(
                 $"{owner.Subject}: Its retention and its cleanup.policy or share.retention.policy would change in different requests, and could delete records in between. Change the topic and the broker defaults in separate runs."
             );
-        Add(ResourceAction.Change, changes, name => current.GetValueOrDefault(name));
-        Add(ResourceAction.Delete, removed, name => changes.GetValueOrDefault(name, current.GetValueOrDefault(name)));
+        await AddAsync(ResourceAction.Change, changes, name => current.GetValueOrDefault(name));
+        await AddAsync(ResourceAction.Delete, removed, name =>
+            changes.GetValueOrDefault(name, current.GetValueOrDefault(name))
+        );
 
-        void Add(ResourceAction action, Dictionary<string, string?> configs, Func<string, string?> before)
+        async Task AddAsync(ResourceAction action, Dictionary<string, string?> configs, Func<string, string?> before)
         {
+            var discard = owner is (ResourceKind.Groups, { } group, _)
+                ? await PendingDeadLetters.DescribeDiscardAsync(admin, group, configs, ct)
+                : null;
             if (configs.Count > 0)
                 plan.Add(
                     owner.Kind,
                     owner.Name,
                     action,
-                    SubjectOf(configs, owner.Subject, before),
+                    SubjectOf(configs, owner.Subject, before) + discard,
                     RowsOf(configs, current),
                     () => alter(configs)
                 );

@@ -7,6 +7,12 @@ namespace RaftLog.Cli.Tests.Records;
 public class ProduceTests(LiveCluster live)
 {
     [Theory]
+    [InlineData("--key \uFFFD", "%k{hex}")]
+    [InlineData("--header a=\uFFFD", "--format json")]
+    public async Task An_argument_that_was_not_UTF8_is_refused(string option, string remedy) =>
+        (await live.WithoutBroker().RunAsync($"produce a {option}")).Fails(ExitCode.UsageError, remedy);
+
+    [Theory]
     [InlineData("utf-8", false)]
     [InlineData("utf-8", true)]
     [InlineData("utf-16", true)]

@@ -18,6 +18,9 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
     /// </summary>
     private readonly Dictionary<TopicPartition, Dictionary<string, long>?> _newest = [];
 
+    /// <summary>The compacted topics whose records or groups the operator may not read.</summary>
+    private readonly HashSet<string> _unreadable = [];
+
     /// <summary>The lowest position in each partition, among the group and all share groups.</summary>
     private Dictionary<TopicPartition, long>? _positions;
 
@@ -49,6 +52,12 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
 
     private ResolvedLetter Check(ResolvedLetter result)
     {
+        if (result is { Problem: null, Letter.Source.Topic: { } topic } && _unreadable.Contains(topic))
+            return result with
+            {
+                Problem =
+                    $"Topic {topic} is compacted, so the record could replace a newer record with its key. To check that, you need Read on the topic, and Describe on its groups.",
+            };
         if (NewestOf(result) is not { } newest || result.Record.Key is not { } bytes)
             return result;
         var (key, offset) = (Convert.ToBase64String(bytes), OffsetOf(result.Letter));
@@ -58,7 +67,7 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
         return result with { CompactionKey = (result.Letter.Source, key) };
     }
 
-    /// <summary>Returns null if the topic is not compacted, or if the operator may only write to it.</summary>
+    /// <summary>Returns null if the topic is not compacted, or if the operator lacks the ACLs to check it.</summary>
     private async Task<Dictionary<string, long>?> FindUnfinishedAsync(TopicPartition source)
     {
         try
@@ -74,6 +83,12 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.TopicAuthorizationFailed)
         {
+            if (_isCompacted[source.Topic])
+                _unreadable.Add(source.Topic);
+            else
+                run.Terminal.WriteLines(
+                    $"Warning: without DescribeConfigs on topic {source.Topic}, its cleanup.policy is unknown. If it is compacted, these records can replace newer records."
+                );
             return null;
         }
     }
