@@ -45,6 +45,21 @@ public sealed class ReadmeTests
         });
 
     [Fact]
+    public Task Code_for_options_from_configuration_works() =>
+        AssertBillsAsync(builder =>
+        {
+            (builder.Configuration["Billing:GroupId"], builder.Configuration["Billing:Topics:0"]) = (
+                "billing",
+                "orders"
+            );
+            builder.Services.AddRaftLog().AddProducer<string, string>();
+
+            builder
+                .Services.AddRaftLog()
+                .AddHandler<BillOrders, string, string>(o => o.ReadFrom(builder.Configuration.GetSection("Billing")));
+        });
+
+    [Fact]
     public Task Code_for_retry_topics_works() =>
         AssertBillsAsync(builder =>
         {
