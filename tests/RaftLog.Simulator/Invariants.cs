@@ -23,6 +23,9 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     private readonly HashSet<int> _behindWitness = [];
     private readonly HashSet<int> _lostEntries = [];
 
+    /// <summary>The highest offset that a trim notice has announced to each replica.</summary>
+    private readonly Dictionary<(int Node, int Group), Offset> _announcedTrims = [];
+
     /// <summary>
     /// Entries committed with the acknowledgement of a replica that a fault has struck since, before any other replica
     /// had fsynced them.
@@ -67,11 +70,15 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     }
 
     /// <summary>
-    /// If the lost entries include a trim, a replica that had applied it lacks records. It hands over to one that has
-    /// them, and is refilled.
+    /// A replica lacks records if it has applied a trim that was lost: with committed entries, or after its leader had
+    /// only announced it (ADR 0042). It hands over to one that has the records, and is refilled.
     /// </summary>
     internal bool MayHaveLostTrim(Node node, int group) =>
-        _lostEntries.Contains(group) && node.Replicas[group].MissingSegments.StartsLate;
+        node.Replicas[group].MissingSegments.StartsLate
+        && (
+            _lostEntries.Contains(group)
+            || node.Replicas[group].Store.FirstOffset <= _announcedTrims.GetValueOrDefault((node.Id, group))
+        );
 
     /// <summary>Checks min.insync.replicas, which may require more replicas than the majority that commits.</summary>
     internal void AcknowledgedOnEnough(int group, LogIndex index, Offset offset)
@@ -154,6 +161,8 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     private void Check(Node node, Partition partition, int at)
     {
         var group = partition.Replica;
+        if (group.TrimNotices.LogStartOffset > _announcedTrims.GetValueOrDefault((node.Id, at)))
+            _announcedTrims[(node.Id, at)] = group.TrimNotices.LogStartOffset;
         Compaction?.FollowOrigin(node, at, swarm.MemoryGroups[at]);
         if (
             group.Corruption.Detected is { Kind: CorruptionKind.MissingStart }

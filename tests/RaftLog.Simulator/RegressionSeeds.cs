@@ -96,6 +96,8 @@ internal static class RegressionSeeds
         (5767817294000294, 20_000),
         // A read error hides a membership change of the only full replica, which has not reported it yet.
         (5397180369000018, 20_000),
+        // A power cut loses a trim that the leader has announced to a full follower.
+        (8318805647000395, 20_000),
     ];
 
     /// <summary>Seeds of the <c>backups</c> command.</summary>
