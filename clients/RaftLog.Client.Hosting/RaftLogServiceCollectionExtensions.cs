@@ -46,8 +46,8 @@ public static class RaftLogServiceCollectionExtensions
     /// <inheritdoc cref="AddRaftLog(IServiceCollection, IConfigurationSection)"/>
     /// <param name="services">The application's services.</param>
     /// <param name="configure">
-    /// Configures the client. If it does not set the bootstrap servers and the section <c>RaftLog</c> does, that section
-    /// is read, and the delegate runs again to override it. Startup fails if an option is invalid.
+    /// Configures the client. If it does not set the bootstrap servers and the section <c>RaftLog</c> does, that
+    /// section is read, and the delegate runs again to override it. Startup fails if an option is invalid.
     /// </param>
     public static RaftLogBuilder AddRaftLog(this IServiceCollection services, Action<RaftLogClientOptions> configure) =>
         services.AddRaftLog(Options.Options.DefaultName, configure);

@@ -10,7 +10,8 @@ namespace RaftLog.Client.Hosting;
 /// <remarks>
 /// Only <see cref="RetryForever"/> applies to a schema registry outage, and to a deserializer's I/O error. A rule for
 /// <see cref="Exception"/> itself applies to a deserializer only if the exception proves that the record is malformed.
-/// Nor does it apply to output that the cluster or the registry refuses for every record, such as an incompatible schema.
+/// Nor does it apply to output that the cluster or the registry refuses for every record, such as an incompatible
+/// schema.
 /// </remarks>
 public sealed record RetryRule
 {

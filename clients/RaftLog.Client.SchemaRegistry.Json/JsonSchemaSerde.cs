@@ -67,7 +67,9 @@ public sealed class JsonSchemaSerde<T>
     public SchemaDefinition Schema { get; init; }
 
     /// <inheritdoc/>
-    /// <remarks>Confluent's serializer obeys Newtonsoft's <c>[JsonIgnore]</c>, so a producer must not publish such a member.</remarks>
+    /// <remarks>
+    /// Confluent's serializer obeys Newtonsoft's <c>[JsonIgnore]</c>, so a producer must not publish such a member.
+    /// </remarks>
     public IReadOnlyList<SerdeProblem> FindProblems(bool isWriting)
     {
         var problems = (_json as ICheckedSerde)?.FindProblems(isWriting) ?? [];

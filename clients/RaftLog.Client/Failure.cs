@@ -46,8 +46,8 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
         );
 
     /// <summary>
-    /// A handler's exception counts against its record, unless the schema registry or the cluster has failed, or a flush
-    /// has reported a failure that may be another caller's.
+    /// A handler's exception counts against its record, unless the schema registry or the cluster has failed, or a
+    /// flush has reported a failure that may be another caller's.
     /// </summary>
     internal static Failure OfHandler(Exception reason) =>
         new(

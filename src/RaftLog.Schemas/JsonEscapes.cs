@@ -5,8 +5,8 @@ using System.Text.RegularExpressions;
 namespace RaftLog.Schemas;
 
 /// <summary>
-/// Keeps decoded text readable and searchable. Even the relaxed encoder of System.Text.Json escapes emoji and spaces such
-/// as U+00A0.
+/// Keeps decoded text readable and searchable. Even the relaxed encoder of System.Text.Json escapes emoji and spaces
+/// such as U+00A0.
 /// </summary>
 internal static partial class JsonEscapes
 {

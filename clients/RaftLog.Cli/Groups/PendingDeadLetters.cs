@@ -5,7 +5,9 @@ namespace RaftLog.Cli.Groups;
 /// <summary>The failed jobs of a queue whose dead letters are not written yet.</summary>
 internal static class PendingDeadLetters
 {
-    /// <summary>Completes the plan of a config change that discards a queue's unwritten dead letters; otherwise null.</summary>
+    /// <summary>
+    /// Completes the plan of a config change that discards a queue's unwritten dead letters; otherwise null.
+    /// </summary>
     internal static async Task<string?> DescribeDiscardAsync(
         AdminClient admin,
         string id,

@@ -27,7 +27,9 @@ internal sealed class GroupHandler<TKey, TValue>
     /// <summary>Held during each call of a batch handler, which gets one call at a time.</summary>
     internal SemaphoreSlim BatchLock { get; } = new(1);
 
-    /// <summary>Checks the retention of the dead-letter topic, which a broker may create for the first letter.</summary>
+    /// <summary>
+    /// Checks the retention of the dead-letter topic, which a broker may create for the first letter.
+    /// </summary>
     internal Lazy<Task> AfterFirstDeadLetter { get; private set; } = new(Task.CompletedTask);
 
     /// <summary>Each retry topic has its own group member, so that its waiting records block no other topic.</summary>

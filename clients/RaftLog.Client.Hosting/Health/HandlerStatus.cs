@@ -141,7 +141,9 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
         return $"{handler} may be stuck. It has been working on {string.Join(", ", names)}{others}";
     }
 
-    /// <summary>Also ignores an old failure: if it had persisted, the client would have reported it again by now.</summary>
+    /// <summary>
+    /// Also ignores an old failure: if it had persisted, the client would have reported it again by now.
+    /// </summary>
     private string? ReasonUnlessOver(ConsumeFailure? failure) =>
         failure is not null
         && !failure.IsOver()

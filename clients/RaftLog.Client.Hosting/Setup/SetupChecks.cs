@@ -35,7 +35,9 @@ internal sealed class SetupChecks(RaftLogClient client)
             : null;
     }
 
-    /// <summary>Finds a topic that no member of the group reads, and whose next record is one of the group's retries.</summary>
+    /// <summary>
+    /// Finds a topic that no member of the group reads, and whose next record is one of the group's retries.
+    /// </summary>
     internal async Task<string?> FindFormerRetryTopicAsync(
         string groupId,
         Subscriptions subscriptions,

@@ -1,8 +1,8 @@
 namespace RaftLog.Client.Hosting.Setup;
 
 /// <summary>
-/// The subscriptions of an application's handlers in one cluster. Rejects handlers that would take each other's records.
-/// Thread-safe.
+/// The subscriptions of an application's handlers in one cluster. Rejects handlers that would take each other's
+/// records. Thread-safe.
 /// </summary>
 internal sealed class Subscriptions
 {
@@ -31,7 +31,9 @@ internal sealed class Subscriptions
             return _all.Exists(each => each.Subscription.GroupId == groupId && each.Subscription.Includes(topic));
     }
 
-    /// <summary>One handler may be added twice to a group, because it does not matter which copy gets a record.</summary>
+    /// <summary>
+    /// One handler may be added twice to a group, because it does not matter which copy gets a record.
+    /// </summary>
     private static string? FindConflict(Subscription own, Subscription theirs, string other, bool isSameHandler)
     {
         var isSameGroup = own.GroupId == theirs.GroupId;

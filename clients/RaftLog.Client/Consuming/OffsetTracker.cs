@@ -12,7 +12,9 @@ internal sealed class OffsetTracker
     /// </summary>
     internal const int UnfinishedMax = 100_000;
 
-    /// <summary>A full tracker reports room only at this count, so that a fetch is not repeated for each record.</summary>
+    /// <summary>
+    /// A full tracker reports room only at this count, so that a fetch is not repeated for each record.
+    /// </summary>
     private const int ResumeCount = UnfinishedMax * 9 / 10;
 
     private readonly Lock _gate = new();

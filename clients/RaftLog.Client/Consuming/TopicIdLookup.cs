@@ -79,7 +79,9 @@ internal static class TopicIdLookup
         }
     }
 
-    /// <summary>Returns true if a broker knows each partition's topic under the id that its offsets belong to.</summary>
+    /// <summary>
+    /// Returns true if a broker knows each partition's topic under the id that its offsets belong to.
+    /// </summary>
     /// <exception cref="CallFailedException">The broker did not respond.</exception>
     internal static async Task<bool> AreCurrentAsync(
         BrokerConnection connection,

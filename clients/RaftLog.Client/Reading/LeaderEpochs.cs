@@ -57,7 +57,9 @@ internal sealed class LeaderEpochs
         }
     }
 
-    /// <summary>Returns the first offset at which the leader's log can differ from the records that were read.</summary>
+    /// <summary>
+    /// Returns the first offset at which the leader's log can differ from the records that were read.
+    /// </summary>
     /// <param name="epoch">The leader's last epoch that is not above the consumer's.</param>
     /// <param name="endOffset">The end of that epoch in the leader's log.</param>
     internal long FindDivergence(int epoch, long endOffset)

@@ -1,8 +1,8 @@
 namespace RaftLog.Client;
 
 /// <summary>
-/// A serializer or deserializer that can check its type for members that it would lose. The client logs the problems when
-/// it creates a producer, consumer or reader, and the health check of a hosted application reports them.
+/// A serializer or deserializer that can check its type for members that it would lose. The client logs the problems
+/// when it creates a producer, consumer or reader, and the health check of a hosted application reports them.
 /// </summary>
 public interface ICheckedSerde
 {

@@ -23,7 +23,9 @@ internal static partial class SerdeChecks
             SerializationProblem(LoggerOf(options), problem);
     }
 
-    /// <summary>Makes the built-in serializer of <c>ReadOnlyMemory</c> warn of a null. Returns any other as it is.</summary>
+    /// <summary>
+    /// Makes the built-in serializer of <c>ReadOnlyMemory</c> warn of a null. Returns any other as it is.
+    /// </summary>
     internal static ISerializer<T> WarnOfNull<T>(ISerializer<T> serializer, RaftLogClientOptions options) =>
         serializer is MemorySerde ? (ISerializer<T>)(object)new NullWarning(LoggerOf(options)) : serializer;
 
@@ -40,7 +42,9 @@ internal static partial class SerdeChecks
     )]
     private static partial void NullMemory(ILogger logger, string topic);
 
-    /// <summary>A null converts to the same value as <c>ReadOnlyMemory.Empty</c>, which must not delete a key.</summary>
+    /// <summary>
+    /// A null converts to the same value as <c>ReadOnlyMemory.Empty</c>, which must not delete a key.
+    /// </summary>
     private sealed class NullWarning(ILogger log) : ISerializer<ReadOnlyMemory<byte>>
     {
         private int _hasWarned;

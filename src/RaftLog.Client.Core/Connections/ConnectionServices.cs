@@ -17,7 +17,7 @@ internal sealed record ConnectionServices(RaftLogClientOptions Options, PayloadP
     /// <summary>True once a stream to a broker has opened, which shows that the TLS options are right.</summary>
     internal bool HasConnected { get; set; }
 
-    /// <summary>The time until no broker throttles this client's produce requests any more.</summary>
+    /// <summary>The time for which brokers still throttle the produce requests of this client.</summary>
     internal TimeSpan ProduceThrottle =>
         Volatile.Read(ref _produceThrottledUntil) is var until
         && Options.TimeProvider.GetTimestamp() is var now

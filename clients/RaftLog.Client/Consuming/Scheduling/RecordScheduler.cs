@@ -8,7 +8,9 @@ namespace RaftLog.Client.Consuming.Scheduling;
 /// </summary>
 /// <remarks>
 /// <list type="number">
-/// <item>A partition's records of one key finish in offset order. A key never runs twice at once in any partitions.</item>
+/// <item>
+/// A partition's records of one key finish in offset order. A key never runs twice at once in any partitions.
+/// </item>
 /// <item>A free worker goes to the partition that occupies the fewest, and there to the lowest offset.</item>
 /// <item>Each partition has its own share of the memory, so a full partition holds up no other.</item>
 /// <item>A closed queue finishes the records below its highest started offset, up to the first that fails.</item>
@@ -138,7 +140,9 @@ internal sealed class RecordScheduler(int workers, long bytesMax = RecordSchedul
     /// <summary>Closes a queue, and keeps only its running records.</summary>
     internal void Drop(PartitionQueue queue) => Close(queue, end: 0);
 
-    /// <summary>Returns the earliest start of a running record that holds up a backlog; null if there is none.</summary>
+    /// <summary>
+    /// Returns the earliest start of a running record that holds up a backlog; null if there is none.
+    /// </summary>
     internal long? BlockedSince()
     {
         long? since = _running == workers && _records > workers + BacklogMin ? _lastStartAt : null;

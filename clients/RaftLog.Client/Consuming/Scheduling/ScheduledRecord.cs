@@ -32,6 +32,8 @@ internal class ScheduledRecord(PartitionQueue queue, long offset, long? key, int
     /// <summary>The records of other partitions that wait for the key while this record runs.</summary>
     internal List<ScheduledRecord>? Contenders { get; set; }
 
-    /// <summary>Called if the scheduler removes the record before it has finished. Must not call the scheduler.</summary>
+    /// <summary>
+    /// Called if the scheduler removes the record before it has finished. Must not call the scheduler.
+    /// </summary>
     internal virtual void OnDropped() { }
 }

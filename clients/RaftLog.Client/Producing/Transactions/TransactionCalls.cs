@@ -157,8 +157,8 @@ internal sealed class TransactionCalls(
                     if (problem.Code != ErrorCode.None)
                         return problem.Code == ErrorCode.UnknownMemberId ? BatchClaims.PartitionLost : problem;
 
-                    // TxnOffsetCommit has no topic ids, so a recreated topic may have got the deleted topic's offsets. If
-                    // the ids still match now, a later deletion removes these offsets too.
+                    // TxnOffsetCommit has no topic ids, so a recreated topic may have got the deleted topic's offsets.
+                    // If the ids still match now, a later deletion removes these offsets too.
                     var partitions = offsets.Select(static o => o.Partition);
                     var areCurrent = await TopicIdLookup
                         .AreCurrentAsync(connection, partitions, timeout, ct)

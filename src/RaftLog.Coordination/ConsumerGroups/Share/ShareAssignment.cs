@@ -4,10 +4,10 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups.Share;
 
 /// <summary>
-/// Deals the partitions of each topic to its subscribers in turn, as few to each as possible, like Kafka's assignor. The
-/// Java client acquires records from each of its brokers at once, and their locks expire in its buffer. RaftLog's client
-/// acquires only what it can start, so it gets all partitions, and an idle worker can take any backlog. The result is not
-/// sticky, because a member can still acknowledge records of a partition that it has lost.
+/// Deals the partitions of each topic to its subscribers in turn, as few to each as possible, like Kafka's assignor.
+/// The Java client acquires records from each of its brokers at once, and their locks expire in its buffer. RaftLog's
+/// client acquires only what it can start, so it gets all partitions, and an idle worker can take any backlog. The
+/// result is not sticky, because a member can still acknowledge records of a partition that it has lost.
 /// </summary>
 internal sealed class ShareAssignment
 {
@@ -56,7 +56,9 @@ internal sealed class ShareAssignment
     /// <summary>Changes when a subscribed topic is created, deleted or given more partitions.</summary>
     internal long TopicsHash { get; }
 
-    /// <summary>Every member gets its fewest partitions, so each partition has a member in any mix of clients.</summary>
+    /// <summary>
+    /// Every member gets its fewest partitions, so each partition has a member in any mix of clients.
+    /// </summary>
     /// <param name="memberId">The member.</param>
     /// <param name="software">The member's client library; null if unknown.</param>
     internal PartitionSet Of(string memberId, string? software) =>
