@@ -210,6 +210,6 @@ internal sealed class BatchWorker<TKey, TValue>(
     /// <summary>A recovery has no worker to release, so it only waits.</summary>
     private sealed class Delay(TimeProvider time, CancellationToken stopOrRevoke) : IRetryWaiter
     {
-        public Task WaitAsync(TimeSpan backoff) => Task.Delay(backoff, time, stopOrRevoke);
+        public Task WaitAsync(TimeSpan backoff, bool isStalled) => Task.Delay(backoff, time, stopOrRevoke);
     }
 }

@@ -108,13 +108,11 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
                     retry.Pauses = CreateBackoff(rule);
                 retry.Failures++;
                 retries[rule] = retry;
-                if (
-                    retry.Failures >= (rule.AttemptsMax ?? Options.AttemptsMax)
-                    && await TryGiveUpAsync(record, failure, rule, attempt, waiter).ConfigureAwait(false)
-                )
+                var isExhausted = retry.Failures >= (rule.AttemptsMax ?? Options.AttemptsMax);
+                if (isExhausted && await TryGiveUpAsync(record, failure, rule, attempt, waiter).ConfigureAwait(false))
                     return;
                 HandlerLog.TriesAgain(Log, failure.Reason, Status.Handler, partition, record.Offset, attempt);
-                await waiter.WaitAsync(retry.Pauses.Next()).ConfigureAwait(false);
+                await waiter.WaitAsync(retry.Pauses.Next(), isStalled: isExhausted).ConfigureAwait(false);
                 if (await TryAsync(record, attempt + 1, ct).ConfigureAwait(false) is not { } next)
                     return;
                 failure = next;
@@ -235,7 +233,7 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
             {
                 Status.SetStalled(partition, record.Offset, $"cannot be written to {copy.Topic}: {e.Message}");
                 HandlerLog.CannotBury(Log, e, Status.Handler, partition, record.Offset, copy.Topic);
-                await waiter.WaitAsync(backoff.Next()).ConfigureAwait(false);
+                await waiter.WaitAsync(backoff.Next(), isStalled: true).ConfigureAwait(false);
             }
         }
     }

@@ -288,13 +288,13 @@ internal sealed class HandlerWorkers<TKey, TValue>(
         }
     }
 
-    private async Task WaitForRetryAsync(Job job, TimeSpan backoff)
+    private async Task WaitForRetryAsync(Job job, TimeSpan backoff, bool isStalled)
     {
         var retry = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
             job.Retry = retry;
-            if (_scheduler.TrySuspend(job))
+            if (_scheduler.TrySuspend(job, isStalled))
                 StartWorkers();
             else
                 job.OnDropped();
@@ -349,7 +349,7 @@ internal sealed class HandlerWorkers<TKey, TValue>(
 
         internal bool IsLeftToNextOwner => Retry is { Task.IsCanceled: true };
 
-        public Task WaitAsync(TimeSpan backoff) => workers.WaitForRetryAsync(this, backoff);
+        public Task WaitAsync(TimeSpan backoff, bool isStalled) => workers.WaitForRetryAsync(this, backoff, isStalled);
 
         public void Execute()
         {

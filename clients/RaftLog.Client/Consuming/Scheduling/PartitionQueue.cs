@@ -31,7 +31,7 @@ internal class PartitionQueue
     /// <summary>The number of workers that the partition occupies.</summary>
     internal int Running { get; set; }
 
-    /// <summary>The partition's share of the scheduler's consecutive failures.</summary>
+    /// <summary>The partition's share of the scheduler's counted failures.</summary>
     internal int Failures { get; set; }
 
     internal long HighestStarted { get; set; } = -1;

@@ -25,6 +25,9 @@ internal sealed class RecordScheduler(int workers, long bytesMax = RecordSchedul
     /// <summary>A running record has a backlog if more records than this wait for it.</summary>
     internal const int BacklogMin = 8;
 
+    /// <summary>This many first attempts must succeed to cancel out one failure.</summary>
+    internal const int SuccessesPerFailure = 10;
+
     /// <summary>A partition gets at most this fraction of the memory.</summary>
     private const int SharesMin = 16;
 
@@ -35,8 +38,9 @@ internal sealed class RecordScheduler(int workers, long bytesMax = RecordSchedul
     /// <summary>Records that have had their turn, but found their key running in another partition.</summary>
     private readonly Queue<ScheduledRecord> _contenders = new();
 
-    /// <summary>The unfinished records that have first failed since a record last succeeded without a retry.</summary>
-    private readonly HashSet<ScheduledRecord> _failures = [];
+    /// <summary>The unfinished records whose failures count towards an outage, oldest first.</summary>
+    private readonly List<ScheduledRecord> _failures = [];
+    private int _successes;
     private int _running;
     private int _records;
     private long _lastStartAt;
@@ -47,7 +51,7 @@ internal sealed class RecordScheduler(int workers, long bytesMax = RecordSchedul
     /// <summary>True while only the first unfinished record of each partition may start.</summary>
     internal bool IsBackpressured { get; set; }
 
-    /// <summary>The number of consecutive failures from which they count as an outage.</summary>
+    /// <summary>The number of counted failures that make an outage.</summary>
     internal int FailuresMax { get; } = Math.Max(workers, 16);
 
     internal long QueueBytesMax => bytesMax / Math.Max(Partitions, SharesMin);
@@ -90,11 +94,11 @@ internal sealed class RecordScheduler(int workers, long bytesMax = RecordSchedul
     /// <summary>Removes a running record that was processed.</summary>
     internal void Finish(ScheduledRecord record)
     {
-        if (!record.HasFailed && _failures.Count > 0)
+        if (!record.HasFailed && ++_successes == SuccessesPerFailure)
         {
-            foreach (var failure in _failures)
-                failure.Queue.Failures = 0;
-            _failures.Clear();
+            _successes = 0;
+            if (_failures.Count > 0)
+                Forgive(_failures[0]);
         }
 
         ReleaseWorker(record);
@@ -110,12 +114,22 @@ internal sealed class RecordScheduler(int workers, long bytesMax = RecordSchedul
     }
 
     /// <summary>Releases the worker of a running record until <see cref="Resume"/>. Fails in a closed queue.</summary>
-    internal bool TrySuspend(ScheduledRecord record)
+    /// <param name="record">The record.</param>
+    /// <param name="isStalled">True if the record will not be given up, so that its failures make no dead letter.</param>
+    internal bool TrySuspend(ScheduledRecord record, bool isStalled)
     {
         if (record.Queue.IsClosed)
             return false;
-        if (!record.HasFailed && _failures.Add(record))
+        if (!record.HasFailed)
+        {
+            _failures.Add(record);
             record.Queue.Failures++;
+        }
+        else if (isStalled)
+        {
+            Forgive(record);
+        }
+
         ReleaseWorker(record);
         (record.State, record.HasFailed) = (RecordState.Suspended, true);
         return true;
@@ -243,10 +257,15 @@ internal sealed class RecordScheduler(int workers, long bytesMax = RecordSchedul
         record.Contenders = null;
     }
 
-    private void Remove(ScheduledRecord record)
+    private void Forgive(ScheduledRecord record)
     {
         if (record.HasFailed && _failures.Remove(record))
             record.Queue.Failures--;
+    }
+
+    private void Remove(ScheduledRecord record)
+    {
+        Forgive(record);
         record.Queue.Remove(record);
         _records--;
         GiveTurn(record.Queue);

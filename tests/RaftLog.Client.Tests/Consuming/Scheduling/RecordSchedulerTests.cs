@@ -32,20 +32,43 @@ public class RecordSchedulerTests
         Assert.Equal(2, _scheduler.BlockedSince());
     }
 
-    [Fact]
-    public void An_outage_uses_up_the_attempts_of_few_records_and_a_success_ends_it()
+    [Theory]
+    [InlineData(1, 16)]
+    [InlineData(2, 17)]
+    [InlineData(20, 50)]
+    public void Only_frequent_failures_hold_back_a_partition(int failsEvery, int tried)
     {
         Add(1000, static offset => offset);
+
+        Assert.Equal(tried, RunAll(record => record.Offset % failsEvery == 0).Count);
+    }
+
+    [Fact]
+    public void Records_that_are_never_given_up_hold_back_others_only_until_their_next_attempt()
+    {
+        Add(100, static offset => offset);
+        var failed = RunAll(static record => record.Offset < 16);
+        Assert.Equal(100, _queue.Records.Count);
+
+        failed.ForEach(_scheduler.Resume);
+        RunAll(static record => record.Offset < 16, isStalled: true);
+
+        Assert.Equal(failed, _queue.Records);
+    }
+
+    /// <returns>The records that have failed.</returns>
+    private List<ScheduledRecord> RunAll(Func<ScheduledRecord, bool> fails, bool isStalled = false)
+    {
         List<ScheduledRecord> failed = [];
-        while (_scheduler.TryStart(now: 0, out var record) && _scheduler.TrySuspend(record))
-            failed.Add(record);
-        Assert.Equal(_scheduler.FailuresMax, failed.Count);
-
-        _scheduler.Resume(failed[0]);
         while (_scheduler.TryStart(now: 0, out var record))
-            _scheduler.Finish(record);
+        {
+            if (fails(record) && _scheduler.TrySuspend(record, isStalled))
+                failed.Add(record);
+            else
+                _scheduler.Finish(record);
+        }
 
-        Assert.Equal(failed.Skip(1), _queue.Records);
+        return failed;
     }
 
     private void Add(int count, Func<int, long?> keyOf)

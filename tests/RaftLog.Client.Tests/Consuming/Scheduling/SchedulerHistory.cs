@@ -19,13 +19,14 @@ internal sealed class SchedulerHistory
     private readonly RecordScheduler _scheduler;
     private readonly Partition[] _partitions;
 
-    /// <summary>The records that have failed since the last success of a first attempt.</summary>
-    private readonly HashSet<Item> _failures = [];
+    /// <summary>The records whose failures count towards an outage, oldest first.</summary>
+    private readonly List<Item> _failures = [];
+    private int _successes;
 
     internal SchedulerHistory(int seed)
     {
         _random = new Random(seed);
-        (_workers, _keys, _failureRate) = (Pick(1, 2, 4, 16), Pick(1, 3, 10, 1000), Pick(0, 0.1, 1));
+        (_workers, _keys, _failureRate) = (Pick(1, 2, 4, 16), Pick(1, 3, 10, 1000), Pick(0, 0.1, 0.7, 1));
         _partitions = [.. Enumerable.Range(0, Pick(1, 2, 5)).Select(static _ => new Partition())];
         _scheduler = new RecordScheduler(_workers, 16 * QueueBytes) { Partitions = _partitions.Length };
     }
@@ -166,7 +167,7 @@ internal sealed class SchedulerHistory
         var waitsForOutage =
             !partition.IsClosed
             && _failures.Count >= _scheduler.FailuresMax
-            && _failures.Any(failure => failure.Partition == partition);
+            && _failures.Exists(failure => failure.Partition == partition);
         var isHeld = partition.IsPaused || waitsForOutage || (_scheduler.IsBackpressured && partition.Items[0] != item);
         return !waitsForKey && (item.Step == Step.Due || !isHeld);
     }
@@ -177,11 +178,13 @@ internal sealed class SchedulerHistory
         {
             Finish(item);
         }
-        else if (_random.Next(50) > 0 && _scheduler.TrySuspend(item))
+        else if (_random.Next(50) > 0 && _scheduler.TrySuspend(item, isStalled: item.Attempts > 1))
         {
             item.Step = Step.Suspended;
             if (item.Attempts++ == 0)
                 _failures.Add(item);
+            else if (item.Attempts > 2)
+                _failures.Remove(item);
         }
         else
         {
@@ -196,8 +199,8 @@ internal sealed class SchedulerHistory
     {
         var partition = item.Partition;
         _scheduler.Finish(item);
-        if (item.Attempts == 0)
-            _failures.Clear();
+        if (item.Attempts == 0 && ++_successes % RecordScheduler.SuccessesPerFailure == 0 && _failures.Count > 0)
+            _failures.RemoveAt(0);
         Remove(item);
         Assert.True(partition.Finished.Add(item.Offset));
         if (partition.Tracker.Finish(item.Offset, out var next))
