@@ -102,12 +102,12 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
         || Array.Exists(ParserExceptions, name => IsA(e, name))
         || RegistryStatusOf(e) == HttpStatusCode.NotFound; // the record names an unknown schema
 
+    /// <summary>A handler may derive its output topic from the record, so a fault of one topic counts against it.</summary>
     private static bool IsOutputRefused(Exception e) =>
-        IsA(e, RegistryException)
-        || IsDenial(e)
-        || e
-            is RaftLogException { IsRetriable: true }
-                or RaftLogException { ErrorCode: ErrorCode.UnknownTopicOrPartition };
+        e is RaftLogException kafka
+            ? (kafka.IsRetriable || IsDenial(kafka))
+                && kafka.ErrorCode is not (ErrorCode.UnknownTopicOrPartition or ErrorCode.TopicAuthorizationFailed)
+            : IsA(e, RegistryException);
 
     private static bool IsRegistryOutage(Exception e) =>
         IsA(e, RegistryException)

@@ -13,8 +13,8 @@ internal enum FailureKind
     Outage,
 
     /// <summary>
-    /// The handler could not write its output for a reason that other records share, such as a rejected schema or a
-    /// missing ACL. The record waits.
+    /// The handler could not write its output for a reason that other records share, such as a rejected schema or an
+    /// unavailable cluster. The record waits.
     /// </summary>
     Output,
 

@@ -205,7 +205,7 @@ public sealed class HandlerKindTests
         var (journal, attempts, isRefused) = (new Journal(), 0, true);
         await using var application = await AnyHandler.StartAsync(broker, kind, (order, _, ct) =>
             Interlocked.Increment(ref attempts) > 0 && Volatile.Read(ref isRefused)
-                ? throw new RaftLogException(Protocol.ErrorCode.TopicAuthorizationFailed, "no ACL")
+                ? throw new RaftLogException(Protocol.ErrorCode.NotEnoughReplicas, "outage")
                 : journal.Write(order, ct)
         );
 

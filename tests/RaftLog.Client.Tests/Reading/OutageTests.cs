@@ -5,6 +5,17 @@ namespace RaftLog.Client.Tests.Reading;
 /// <summary>Which exceptions of a deserializer are retriable.</summary>
 public sealed class OutageTests
 {
+    [Theory]
+    [InlineData(Protocol.ErrorCode.UnknownTopicOrPartition, false)]
+    [InlineData(Protocol.ErrorCode.TopicAuthorizationFailed, false)]
+    [InlineData(Protocol.ErrorCode.MessageTooLarge, false)]
+    [InlineData(Protocol.ErrorCode.NetworkException, true)]
+    [InlineData(Protocol.ErrorCode.SaslAuthenticationFailed, true)]
+    public void A_record_waits_only_for_an_output_failure_that_it_cannot_have_caused(
+        Protocol.ErrorCode code,
+        bool waits
+    ) => Assert.Equal(waits, Failure.OfHandler(new RaftLogException(code, "failed")).IsTransient);
+
     [Fact]
     public void Malformed_Protobuf_is_a_poison_record_although_its_exception_is_an_IOException()
     {
