@@ -63,14 +63,17 @@ internal sealed class GroupOffsets(
     )
     {
         var ids = await TopicIdLookup.FindAsync(client, coordinator, partitions, ct).ConfigureAwait(false);
-        var firsts = starts.NeedsMetadata ? partitions.Select(static p => p with { Partition = 0 }) : [];
-        var committed = await FetchAsync([.. partitions.Union(firsts)], ct).ConfigureAwait(false);
-        foreach (var first in firsts.Distinct())
-        {
-            var metadata = committed.GetValueOrDefault(first.Name)?.Metadata;
-            var count = client.Metadata.View.Topics.GetValueOrDefault(first.Topic)?.Partitions.Length ?? 0;
-            starts.Observe(first.Topic, TopicIdOf(first), count, metadata);
-        }
+        var siblings = (starts.NeedsOffsets ? partitions : [])
+            .DistinctBy(static p => p.Topic)
+            .SelectMany(AllOfTopic)
+            .ToList();
+        var committed = await FetchAsync([.. partitions.Union(siblings)], ct).ConfigureAwait(false);
+        foreach (var topic in siblings.GroupBy(static p => p.Topic))
+            starts.Observe(
+                topic.Key,
+                TopicIdOf(topic.First()),
+                [.. topic.Select(p => committed.GetValueOrDefault(p.Name))]
+            );
 
         var started = new List<OwnedPartition>(partitions.Count);
         foreach (var partition in partitions)
@@ -94,6 +97,11 @@ internal sealed class GroupOffsets(
         Guid TopicIdOf(GroupPartition partition) =>
             partition.TopicId == Guid.Empty ? ids[partition.Topic] : partition.TopicId;
     }
+
+    private IEnumerable<GroupPartition> AllOfTopic(GroupPartition partition) =>
+        Enumerable
+            .Range(0, client.Metadata.View.Topics.GetValueOrDefault(partition.Topic)?.Partitions.Length ?? 1)
+            .Select(number => partition with { Partition = number });
 
     private async Task LookUpStartsAsync(List<OwnedPartition> started, Isolation isolation, CancellationToken ct)
     {

@@ -16,34 +16,44 @@ internal sealed class StartPositions(Position startAt)
 
     private readonly Dictionary<string, (Guid TopicId, int Partitions)> _originals = [];
 
-    /// <summary>True if <see cref="Observe"/> needs the offset of each topic's partition 0.</summary>
-    internal bool NeedsMetadata => startAt == Position.End;
+    /// <summary>True if <see cref="Observe"/> must be called before a topic's partitions start.</summary>
+    internal bool NeedsOffsets => startAt == Position.End;
 
     /// <param name="topic">The topic's name.</param>
     /// <param name="topicId">Its id.</param>
-    /// <param name="partitions">Its current number of partitions.</param>
-    /// <param name="metadata">The metadata of the group's offset in its partition 0; null for none.</param>
-    internal void Observe(string topic, Guid topicId, int partitions, string? metadata)
+    /// <param name="offsets">The group's offset in each of its partitions; null for none.</param>
+    internal void Observe(string topic, Guid topicId, IReadOnlyList<StoredOffset?> offsets)
     {
+        var partitions = Math.Min(offsets.Count, FindOriginalCount(offsets) ?? int.MaxValue);
         if (_originals.TryGetValue(topic, out var known))
-            partitions = known.TopicId == topicId ? known.Partitions : 0;
-        if (
-            metadata?.StartsWith(Prefix, StringComparison.Ordinal) == true
-            && int.TryParse(
-                metadata.AsSpan(Prefix.Length),
-                NumberStyles.None,
-                CultureInfo.InvariantCulture,
-                out var stored
-            )
-        )
-            partitions = Math.Min(partitions, stored);
+            partitions = known.TopicId == topicId ? Math.Min(partitions, known.Partitions) : 0;
         _originals[topic] = (topicId, partitions);
     }
 
     internal Position Of(TopicPartition partition) =>
-        NeedsMetadata && partition.Partition >= _originals[partition.Topic].Partitions ? Position.Earliest : startAt;
+        NeedsOffsets && partition.Partition >= _originals[partition.Topic].Partitions ? Position.Earliest : startAt;
 
     /// <summary>Returns the metadata for the offsets of a topic.</summary>
     internal string MetadataOf(string topic) =>
-        NeedsMetadata ? Prefix + _originals[topic].Partitions.ToString(CultureInfo.InvariantCulture) : "";
+        NeedsOffsets ? Prefix + _originals[topic].Partitions.ToString(CultureInfo.InvariantCulture) : "";
+
+    /// <summary>
+    /// A reset, or an earlier release, commits all partitions without the count. Offsets in just the first partitions
+    /// then show it. Those of a group that is still starting do not, but they have the count.
+    /// </summary>
+    private static int? FindOriginalCount(IReadOnlyList<StoredOffset?> offsets)
+    {
+        if (offsets.Min(static offset => CountIn(offset?.Metadata)) is { } stored)
+            return stored;
+        var committed = offsets.TakeWhile(static offset => offset is { Offset: >= 0 }).Count();
+        return committed > 0 && !offsets.Skip(committed).Any(static offset => offset is { Offset: >= 0 })
+            ? committed
+            : null;
+    }
+
+    private static int? CountIn(string? metadata) =>
+        metadata?.StartsWith(Prefix, StringComparison.Ordinal) == true
+        && int.TryParse(metadata.AsSpan(Prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var count)
+            ? count
+            : null;
 }

@@ -62,8 +62,10 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
         Assert.Equal(10, records.Current.Value);
     }
 
-    [Fact]
-    public async Task A_group_that_started_at_the_end_reads_an_added_partition_from_its_start()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_group_that_started_at_the_end_reads_an_added_partition_from_its_start(bool isReset)
     {
         await using var client = broker.Connect();
         var topic = await client.CreateFilledAsync(1, [0]);
@@ -76,6 +78,12 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
             await Waiting.UntilAsync(() => first.Partitions.Count == 1);
         }
 
+        if (isReset)
+            await client.Admin.AlterGroupOffsetsAsync(
+                topic,
+                new Dictionary<TopicPartition, long> { [new(topic, 0)] = 1 },
+                Ct
+            );
         await client.Admin.CreatePartitionsAsync(topic, 2, ct: Ct);
         await using var other = broker.Connect();
         await Waiting.UntilAsync(async () => (await other.Admin.DescribeTopicAsync(topic, Ct)).Partitions.Count == 2);
