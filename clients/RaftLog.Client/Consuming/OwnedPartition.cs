@@ -135,6 +135,9 @@ internal sealed class OwnedPartition
             isExact && last.UnreadableOffset + 1 == offset
                 ? [.. _unacknowledged.Append(last).Where(static p => p.HasUnfinished)]
                 : [];
+
+        // The new offset refers to the leader's log, even if the records that were read there are lost.
+        Epochs.Clear();
         ResetTo(offset);
     }
 

@@ -42,8 +42,15 @@ public class TruncationTests
         for (var value = 100; value < 110; value++)
             await producer.SendAsync("t", "k", value, ct: Ct);
 
-        await using (var strict = client.CreateConsumer(options with { FailOnOffsetOutOfRange = true }))
+        await using (
+            var strict = client.CreateConsumer(options with { FailOnOffsetOutOfRange = true, AckMode = AckMode.Manual })
+        )
+        {
             await Assert.ThrowsAsync<InvalidOffsetException>(() => strict.ReadAsync(Ct).FirstAsync(Ct).AsTask());
+            await strict.SeekAsync("t", Position.AtOffsets(new Dictionary<int, long> { [0] = 8 }), Ct);
+            Assert.Equal(103, (await strict.ReadAsync(Ct).FirstAsync(Ct)).Value);
+        }
+
         await using var consumer = client.CreateConsumer(options);
         Assert.Equal(100, (await consumer.ReadAsync(Ct).FirstAsync(Ct)).Value);
         Assert.Contains(logs.Lines, static line =>
