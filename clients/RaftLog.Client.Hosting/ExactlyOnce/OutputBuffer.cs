@@ -13,6 +13,7 @@ internal sealed class OutputBuffer
     private readonly Lock _gate = new();
     private readonly Dictionary<OwnedPartition, SortedDictionary<long, HandledRecord>> _partitions = [];
     private long _bytes;
+    private long _turn;
 
     internal bool IsFull => Volatile.Read(ref _bytes) >= BytesMax;
 
@@ -61,8 +62,15 @@ internal sealed class OutputBuffer
             if (due.Length == 0)
                 return null;
             var batch = new CommitBatch([], []);
-            foreach (var partition in due)
+
+            // Each partition adds at least one record, so those that no longer fit come first next time.
+            for (var bytes = 0L; batch.Offsets.Count < due.Length && bytes < bytesMax; )
+            {
+                var (partition, taken) = (due[(int)(_turn++ % due.Length)], batch.Records.Count);
                 batch.Offsets.Add((partition, Take(partition, bytesMax / due.Length, batch.Records)));
+                bytes += batch.Records.Skip(taken).Sum(static r => r.Bytes);
+            }
+
             return batch;
         }
     }
