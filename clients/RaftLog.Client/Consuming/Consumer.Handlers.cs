@@ -150,7 +150,7 @@ public sealed partial class Consumer<TKey, TValue>
                 continue;
 
             // Summaries is not null: the decoder was created with summarizes.
-            var added = workers.Add(fetchState, records, decoder.Of(fetchState.Partition.Id.Topic).Summaries!, due);
+            var added = workers.Add(batch, records, decoder.Of(fetchState.Partition.Id.Topic).Summaries!, due);
             if (added > 0)
                 _telemetry.Consumed(fetchState.Partition.Id.Name, added);
             if (added == due)

@@ -37,6 +37,9 @@ internal sealed class HandlerWorkers<TKey, TValue>(
     /// <summary>A single worker promises the order of the whole partition, also across retries.</summary>
     private readonly Ordering _ordering = options.MaxConcurrency == 1 ? Ordering.PerPartition : options.Ordering;
     private long _partitionKeys;
+
+    /// <summary>The ratio of queued to fetched bytes in the last batch. Used only by the read loop.</summary>
+    private double _expansion = 1;
     private bool _isStopping;
     private Exception? _failure;
 
@@ -49,17 +52,22 @@ internal sealed class HandlerWorkers<TKey, TValue>(
     /// <summary>The first exception of the handler; null for none.</summary>
     internal Exception? Failure => Volatile.Read(ref _failure);
 
-    public int FetchBytesMax => (int)(_scheduler.QueueBytesMax / 4);
+    public int FetchBytesMax => Math.Max(1, (int)(_scheduler.QueueBytesMax / 4 / _expansion));
 
     /// <summary>Queues the first records of a batch, as far as their partition has room.</summary>
     /// <returns>The number of queued records.</returns>
     internal int Add(
-        PartitionFetchState fetchState,
+        in ReadyBatch batch,
         IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
         IReadOnlyList<RecordSummary> summaries,
         int count
     )
     {
+        var (fetchState, bytes) = (
+            batch.FetchState,
+            summaries.Sum(static each => (long)each.Bytes + RecordOverheadBytes)
+        );
+        _expansion = Math.Max(1, (double)bytes / batch.Batch.Bytes.Length);
         Action wake = flow.Wake;
         lock (_gate)
         {
