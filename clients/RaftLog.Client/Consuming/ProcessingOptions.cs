@@ -14,10 +14,10 @@ public sealed record ProcessingOptions
 
     /// <summary>
     /// How long an orderly stop or a revocation keeps starting the queued records that lie before a started record.
-    /// Without them, the partition's next owner repeats the later records. Defaults to 15 seconds, which is half of the
-    /// Generic Host's shutdown timeout.
+    /// Without them, the partition's next owner repeats the later records. Defaults to 5 seconds, which leaves time
+    /// to commit before Docker kills a container.
     /// </summary>
-    public TimeSpan DrainTimeout { get; set; } = TimeSpan.FromSeconds(15);
+    public TimeSpan DrainTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal void Check()
