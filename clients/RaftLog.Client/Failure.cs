@@ -102,7 +102,9 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
         || Array.Exists(ParserExceptions, name => IsA(e, name))
         || RegistryStatusOf(e) == HttpStatusCode.NotFound; // the record names an unknown schema
 
-    /// <summary>A handler may derive its output topic from the record, so a fault of one topic counts against it.</summary>
+    /// <summary>
+    /// A handler may derive its output topic from the record, so a fault of one topic counts against it.
+    /// </summary>
     private static bool IsOutputRefused(Exception e) =>
         e is RaftLogException kafka
             ? (kafka.IsRetriable || IsDenial(kafka))

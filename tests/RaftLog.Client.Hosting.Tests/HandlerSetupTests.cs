@@ -95,6 +95,37 @@ public sealed class HandlerSetupTests
     }
 
     [Fact]
+    public async Task Overlapping_patterns_and_a_compacted_dead_letter_topic_are_reported()
+    {
+        await using var broker = await StartBrokerAsync();
+        await broker.CreateTopicAsync(
+            "letters",
+            configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" },
+            cancellationToken: Ct
+        );
+
+        await using var application = await Application.StartAsync(
+            broker.BootstrapServers,
+            shutdownTime: null,
+            static raftLog =>
+                raftLog
+                    .AddHandler<Application.Work, string, string>(static o =>
+                        (o.GroupId, o.TopicPattern, o.DeadLetterTopic) = ("shop", "or.ers", "letters")
+                    )
+                    .AddHandler<AnyHandler, string, string>(static o =>
+                        (o.GroupId, o.TopicPattern) = ("shop", "order.")
+                    )
+                    .Services.AddSingleton<Func<ConsumedRecord<string, string>, CancellationToken, ValueTask>>(
+                        new Journal().Write
+                    )
+                    .AddSingleton<AnyHandler.Work>(static (_, _, _) => default)
+        );
+
+        await application.UntilHealthAsync(HealthStatus.Degraded, "several handlers read orders in group shop");
+        await application.UntilHealthAsync(HealthStatus.Degraded, "letters is compacted");
+    }
+
+    [Fact]
     public async Task A_queue_without_dead_letters_is_reported()
     {
         await using var broker = await StartBrokerAsync();

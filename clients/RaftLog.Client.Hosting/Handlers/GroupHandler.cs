@@ -49,6 +49,8 @@ internal sealed class GroupHandler<TKey, TValue>
             Monitor(ct => checks.FindFormerRetryTopicAsync(Options.GroupId, subscriptions, ct)),
             .. Options.RetryTopics.Select(retry => Monitor(ct => checks.FindExpiringRetriesAsync(retry, ct))),
         ];
+        if (!string.IsNullOrEmpty(Options.TopicPattern))
+            monitors.Add(Monitor(ct => checks.FindSharedTopicAsync(Options.GroupId, subscriptions, ct)));
         if (Options.DeadLetterTopic is { } topic)
         {
             monitors.Add(Monitor(ct => checks.FindExpiringDeadLettersAsync(topic, ct)));

@@ -43,12 +43,14 @@ internal sealed class QueueLoop<TKey, TValue>(
             return [];
         try
         {
-            return from each in await client.Admin.ListShareOffsetsAsync(options.GroupId, ct).ConfigureAwait(false)
-                where
-                    each.Value.InFlight == 0
-                    && each.Value.Lag > each.Value.Waiting
-                    && options.Topics.Contains(each.Key.Topic)
-                select new Backlog(each.Key, each.Value.StartOffset);
+            var offsets = await client.Admin.ListShareOffsetsAsync(options.GroupId, ct).ConfigureAwait(false);
+            var own = offsets.Where(each => options.Topics.Contains(each.Key.Topic)).ToList();
+
+            // Busy workers leave some partitions waiting.
+            return own.TrueForAll(static each => each.Value.InFlight == 0)
+                ? own.Where(static each => each.Value.Lag > each.Value.Waiting)
+                    .Select(static each => new Backlog(each.Key, each.Value.StartOffset))
+                : [];
         }
         catch (RaftLogException e)
         {

@@ -14,14 +14,34 @@ internal sealed class SetupChecks(RaftLogClient client)
 
     /// <summary>A retention that is set on the topic itself is a deliberate choice.</summary>
     internal async Task<string?> FindExpiringDeadLettersAsync(string topic, CancellationToken ct) =>
-        await RetentionOfAsync(topic, ct).ConfigureAwait(false) is ({ } retention, IsChosen: false)
-            ? $"dead-letter topic {topic} has the default retention, so its letters expire after {retention}. Set {Retention} on the topic: -1 keeps them"
-            : null;
+        await RetentionOfAsync(topic, ct).ConfigureAwait(false) switch
+        {
+            { IsCompacted: true } => Compacted("dead-letter", topic),
+            { Time: { } retention, IsChosen: false } =>
+                $"dead-letter topic {topic} has the default retention, so its letters expire after {retention}. Set {Retention} on the topic: -1 keeps them",
+            _ => null,
+        };
 
     internal async Task<string?> FindExpiringRetriesAsync(RetryTopic retry, CancellationToken ct) =>
-        await RetentionOfAsync(retry.Topic, ct).ConfigureAwait(false) is ({ } retention, _) && retention <= retry.Delay
-            ? $"retry topic {retry.Topic} has a retention of {retention}, so its records expire before their delay of {retry.Delay}. Raise {Retention}, or shorten the delay"
-            : null;
+        await RetentionOfAsync(retry.Topic, ct).ConfigureAwait(false) switch
+        {
+            { IsCompacted: true } => Compacted("retry", retry.Topic),
+            { Time: { } retention } when retention <= retry.Delay =>
+                $"retry topic {retry.Topic} has a retention of {retention}, so its records expire before their delay of {retry.Delay}. Raise {Retention}, or shorten the delay",
+            _ => null,
+        };
+
+    /// <summary>Startup cannot tell whether two patterns overlap, but the existing topics show it.</summary>
+    internal async Task<string?> FindSharedTopicAsync(string groupId, Subscriptions subscriptions, CancellationToken ct)
+    {
+        await foreach (var topic in client.Admin.ListTopicsAsync(ct).ConfigureAwait(false))
+        {
+            if (subscriptions.CountHandlers(groupId, topic.Name) > 1)
+                return $"several handlers read {topic.Name} in group {groupId}, so each gets only a part of the records. Give each handler its own GroupId";
+        }
+
+        return null;
+    }
 
     /// <summary>A delivery limit that is set on the group is a deliberate choice to discard records.</summary>
     internal async Task<string?> FindDiscardingQueueAsync(string groupId, CancellationToken ct)
@@ -45,7 +65,7 @@ internal sealed class SetupChecks(RaftLogClient client)
     )
     {
         var offsets = await client.Admin.ListGroupOffsetsAsync(groupId, ct).ConfigureAwait(false);
-        var unread = offsets.Where(o => !subscriptions.Include(groupId, o.Key.Topic)).ToList();
+        var unread = offsets.Where(o => subscriptions.CountHandlers(groupId, o.Key.Topic) == 0).ToList();
         if (unread.Count == 0)
             return null;
         var group = await client.Admin.DescribeGroupAsync(groupId, ct).ConfigureAwait(false);
@@ -80,16 +100,27 @@ internal sealed class SetupChecks(RaftLogClient client)
         }
     }
 
-    /// <returns>A null retention if time does not expire the topic's records.</returns>
-    private async Task<(TimeSpan? Retention, bool IsChosen)> RetentionOfAsync(string topic, CancellationToken ct)
+    private static string Compacted(string role, string topic) =>
+        $"{role} topic {topic} is compacted, so it keeps only the last failed record of each key. Set cleanup.policy=delete";
+
+    /// <returns>A null time if the topic's records do not expire.</returns>
+    private async Task<(TimeSpan? Time, bool IsChosen, bool IsCompacted)> RetentionOfAsync(
+        string topic,
+        CancellationToken ct
+    )
     {
         var configs = await client.Admin.DescribeTopicConfigAsync(topic, ct).ConfigureAwait(false);
         var retention = configs.GetValueOrDefault(Retention);
         var expires =
             long.TryParse(retention.Value, CultureInfo.InvariantCulture, out var ms)
             && ms >= 0
-            && ms < TimeSpan.MaxValue.Ticks / TimeSpan.TicksPerMillisecond
-            && configs.GetValueOrDefault("cleanup.policy").Value?.Contains("delete", StringComparison.Ordinal) != false;
-        return (expires ? TimeSpan.FromTicks(ms * TimeSpan.TicksPerMillisecond) : null, retention.IsOverridden);
+            && ms < TimeSpan.MaxValue.Ticks / TimeSpan.TicksPerMillisecond;
+        var isCompacted =
+            configs.GetValueOrDefault("cleanup.policy").Value?.Contains("compact", StringComparison.Ordinal) == true;
+        return (
+            expires ? TimeSpan.FromTicks(ms * TimeSpan.TicksPerMillisecond) : null,
+            retention.IsOverridden,
+            isCompacted
+        );
     }
 }

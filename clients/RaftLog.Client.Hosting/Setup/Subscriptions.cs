@@ -24,11 +24,13 @@ internal sealed class Subscriptions
         }
     }
 
-    /// <summary>Returns true if a handler of the group reads the topic.</summary>
-    internal bool Include(string groupId, string topic)
+    /// <summary>Counts the different handlers that read a topic in a group.</summary>
+    internal int CountHandlers(string groupId, string topic)
     {
         lock (_gate)
-            return _all.Exists(each => each.Subscription.GroupId == groupId && each.Subscription.Includes(topic));
+            return _all.Where(each => each.Subscription.GroupId == groupId && each.Subscription.Includes(topic))
+                .DistinctBy(static each => each.Handler)
+                .Count();
     }
 
     /// <summary>

@@ -67,7 +67,7 @@ internal static class JsonContracts
                     );
                 if (!isWriting && IsLeftEmpty(property, contract))
                     problems.Add(
-                        $"{type}.{property.Name} has no public setter, so it is read as empty. Add a setter or [JsonIgnore]"
+                        $"{type}.{property.Name} has no public setter, so it is not read. Add a setter, a constructor parameter, or [JsonIgnore]"
                     );
             }
         }
@@ -99,12 +99,28 @@ internal static class JsonContracts
         && !field.IsDefined(typeof(JsonIgnoreAttribute))
         && AttributeOf(field, NewtonsoftIgnore) is null;
 
-    /// <summary>A computed property has no state to lose, so only an auto-property counts.</summary>
+    /// <summary>A constant or a computed property has no state to lose.</summary>
+    private static bool HasState(PropertyInfo member) =>
+        member.SetMethod is not null
+        || (
+            member.GetMethod?.IsDefined(typeof(CompilerGeneratedAttribute)) == true
+                ? member.PropertyType is { IsArray: false, IsGenericType: true } type
+                    && (
+                        typeof(ICollection).IsAssignableFrom(type)
+                        || type.Name is "IList`1" or "ICollection`1" or "IDictionary`2" or "ISet`1" or "HashSet`1"
+                    )
+                : typeof(IEnumerable).IsAssignableFrom(member.PropertyType)
+                    && member.PropertyType != typeof(string)
+                    && member.DeclaringType?.GetField(
+                        $"_{member.Name}",
+                        BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.IgnoreCase
+                    )
+                        is not null
+        );
+
     private static bool IsLeftEmpty(JsonPropertyInfo property, JsonTypeInfo contract) =>
-        property is { Set: null, AttributeProvider: PropertyInfo { GetMethod: { } getter } member }
-        && getter.IsDefined(typeof(CompilerGeneratedAttribute))
-        && property.PropertyType != typeof(string)
-        && typeof(IEnumerable).IsAssignableFrom(property.PropertyType)
+        property is { Set: null, AttributeProvider: PropertyInfo member }
+        && HasState(member)
         && (
             property.ObjectCreationHandling
             ?? contract.PreferredPropertyObjectCreationHandling

@@ -7,7 +7,7 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
 {
     [Theory]
     [InlineData(true, "Line.Discount")]
-    [InlineData(false, "Order.Notes", "Line.Discount")]
+    [InlineData(false, "Order.Notes", "Order.Total", "Order.Tags", "Line.Discount")]
     public void Members_that_json_would_lose_are_named(bool isWriting, params string[] members)
     {
         var problems = ((ICheckedSerde)Serdes.Json<Order>()).FindProblems(isWriting);
@@ -35,9 +35,17 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
 
     private sealed class Order(List<Line> lines)
     {
+        private readonly List<string> _tags = [];
+
         public List<Line> Lines { get; } = lines;
 
         public List<string> Notes { get; } = [];
+
+        public int Total { get; private set; }
+
+        public IReadOnlyList<string> Tags => _tags;
+
+        public IReadOnlyList<string> Currencies { get; } = ["EUR"];
 
         public IEnumerable<int> Discounts => Lines.Select(static line => line.Discount + line.Cents);
     }

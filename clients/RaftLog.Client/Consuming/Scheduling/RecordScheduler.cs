@@ -115,7 +115,9 @@ internal sealed class RecordScheduler(int workers, long bytesMax = RecordSchedul
 
     /// <summary>Releases the worker of a running record until <see cref="Resume"/>. Fails in a closed queue.</summary>
     /// <param name="record">The record.</param>
-    /// <param name="isStalled">True if the record will not be given up, so that its failures make no dead letter.</param>
+    /// <param name="isStalled">
+    /// True if the record will not be given up, so that its failures make no dead letter.
+    /// </param>
     internal bool TrySuspend(ScheduledRecord record, bool isStalled)
     {
         if (record.Queue.IsClosed)
