@@ -85,9 +85,9 @@ public sealed class CorruptionRoutesTests
         await topic.StartAsync(1, 2);
         using var api = new ApiClient(topic.Nodes[1]);
 
-        Assert.Equal(
-            [3],
-            Assert.Single((await topic.FindAsync(CorruptRangeState.AwaitingReplicas, 1)).Ranges).AwaitedBrokers
+        // The other running broker is awaited too, until it has responded.
+        await TestCluster.EventuallyAsync(async () =>
+            Assert.Single((await topic.FindAsync(CorruptRangeState.AwaitingReplicas, 1)).Ranges).AwaitedBrokers is [3]
         );
         await TestCluster.EventuallyAsync(async () =>
             (await api.SettledAsync(Discard, OneToThree)).Text.Contains("Start broker 3", StringComparison.Ordinal)
