@@ -3,7 +3,7 @@
 # shellcheck shell=bash
 . .ci/prerequisites.sh
 
-parts=(tests simulator clients interop packages arm64 storage cluster operations)
+parts=(tests simulator clients interop packages arm64 storage cluster operations kubernetes)
 
 # The previous release's commit and highest format level.
 previous_commit=511c4669 previous_level=8
@@ -127,6 +127,9 @@ part_operations() {
   chaos "the runbook's commands" operations --page docs/operating/runbook.md --slack 3 --cli "$cli"
   run "the commands of the operations manual" bash tests/programs/manual.sh "$broker" "$cli"
   run "dashboards and alerts in Prometheus" bash tests/programs/monitoring.sh "$broker"
+}
+
+part_kubernetes() {
   tools=helm run "Helm chart and Kubernetes manifest, rendered" bash tests/programs/kubernetes-templates.sh "$broker" "$cli"
   tools=helm run "Helm chart and Kubernetes manifest, running" env PREVIOUS_BROKER="$lower_level_broker" bash tests/programs/kubernetes.sh "$broker" "$cli"
   tools="helm kubernetes" run "Helm chart against a Kubernetes API server" bash tests/programs/kubernetes-api.sh "$broker" "$cli"
