@@ -25,8 +25,13 @@ internal sealed class FreedSpaceReturns(
     {
         if (!runUntil(ResumingMaxMs, () => clients.Leader(0)?.Partitions[0].Status.CanServe == true))
             throw Violation("no leader serves the topic");
+
+        // If no disk has filled up, a shorter retention waits for the ordinary check, as in Kafka.
+        var isUrgent =
+            _disks.Remedy != Remedy.ShortenRetention || machines.Exists(static node => !node.Host!.AcceptsProduces);
+        var waitMs = isUrgent ? 0 : (int)machines[0].Host!.RetentionInterval.TotalMilliseconds;
         var start = ApplyRemedy(clients.Leader(0)!.Partitions[0]);
-        if (!runUntil(FreeingMaxMs, () => machines.TrueForAll(node => HasFreed(node, start))))
+        if (!runUntil(waitMs + FreeingMaxMs, () => machines.TrueForAll(node => HasFreed(node, start))))
             throw Violation($"node {machines.Find(node => !HasFreed(node, start))!.Id} keeps segments below {start}");
 
         var acknowledged = Enumerable.Range(0, swarm.Groups).Select(clients.AcknowledgementsOf).ToArray();
