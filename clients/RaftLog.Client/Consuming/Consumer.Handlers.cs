@@ -27,7 +27,7 @@ public sealed partial class Consumer<TKey, TValue>
     /// <param name="options">Ordering and concurrency; null for 16 concurrent records, ordered per key.</param>
     /// <param name="ct">
     /// Stops reading, and is passed to the handler. Records that finished after an unfinished record are redelivered.
-    /// To repeat nothing, dispose the consumer instead.
+    /// Disposing the consumer instead drains first; see <see cref="ProcessingOptions.DrainTimeout"/>.
     /// </param>
     /// <exception cref="RaftLogException">
     /// The group rejected this consumer, or reading kept failing for the whole call timeout.
@@ -181,7 +181,7 @@ public sealed partial class Consumer<TKey, TValue>
             await _flow.WaitAsync(workers.FinishAsync(batch.FetchState), ct).ConfigureAwait(false);
             ct.ThrowIfCancellationRequested();
 
-            // Do not report the error after a revocation. The revocation dropped the queued records, so a seek past the
+            // Do not report the error after a revocation. Its drain may have dropped queued records, so a seek past the
             // malformed record would commit their offsets although they were not processed.
             if (batch.FetchState.IsEnded && e == failure)
                 return false;

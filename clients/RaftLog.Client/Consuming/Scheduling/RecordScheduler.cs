@@ -14,6 +14,7 @@ namespace RaftLog.Client.Consuming.Scheduling;
 /// <item>A free worker goes to the partition that occupies the fewest, and there to the lowest offset.</item>
 /// <item>Each partition has its own share of the memory, so a full partition holds up no other.</item>
 /// <item>A closed queue finishes the records below its highest started offset, up to the first that fails.</item>
+/// <item>While too many records fail, their partitions start no further record.</item>
 /// </list>
 /// </remarks>
 /// <param name="workers">The maximum number of running records.</param>
@@ -28,7 +29,7 @@ internal sealed class RecordScheduler(int workers, long bytesMax = RecordSchedul
     /// <summary>This many first attempts must succeed to cancel out one failure.</summary>
     internal const int SuccessesPerFailure = 10;
 
-    /// <summary>A partition gets at most this fraction of the memory.</summary>
+    /// <summary>The memory is divided into at least this many shares, however few partitions there are.</summary>
     private const int SharesMin = 16;
 
     /// <summary>The queues that may have a record to start, the least recently served first.</summary>
