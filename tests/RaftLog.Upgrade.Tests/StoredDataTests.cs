@@ -115,6 +115,9 @@ public class StoredDataTests
         Assert.Equal(ErrorCode.PolicyViolation, rejected.ErrorCode);
 
         await Waiting.UntilAsync(() => cluster.TryChangeMirrorAsync("promote", new { force = true }));
+
+        // The response confirms the decision. Each partition's leader completes the promotion afterwards.
+        await Waiting.UntilAsync(() => cluster.IsPromotedAsync("mirrored"));
         await using var successor = cluster.Client.CreateProducer<string, string>();
         return await successor.SendAsync("mirrored", "new", "appended", ct: Cancel);
     }

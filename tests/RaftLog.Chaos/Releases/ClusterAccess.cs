@@ -57,6 +57,15 @@ internal sealed class ClusterAccess(string bootstrap, Uri admin, int registryPor
         return (bool)(await CallAdminApiAsync(HttpMethod.Post, path, JsonContent.Create(request)))["isApplied"]!;
     }
 
+    /// <summary>Returns true once the leaders of all partitions of a mirrored topic accept records.</summary>
+    internal async Task<bool> IsPromotedAsync(string topic) =>
+        (await CallAdminApiAsync(HttpMethod.Get, "mirrors?partitions=true"))["items"]!
+            .AsArray()
+            .SelectMany(static mirror => mirror!["topics"]!.AsArray())
+            .Single(each => (string?)each!["name"] == topic)!["partitions"]!
+            .AsArray()
+            .All(static partition => (string?)partition!["state"] == "promoted");
+
     internal async Task<bool> HasFinishedRestoresAsync() =>
         (await CallAdminApiAsync(HttpMethod.Get, "backup/restores"))["waiting"]!.AsArray().Count == 0;
 

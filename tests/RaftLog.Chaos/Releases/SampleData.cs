@@ -75,6 +75,7 @@ internal sealed class SampleData(ClusterAccess cluster, int formatLevel, short r
             (await cluster.ReadAsync("promoted", Isolation.ReadUncommitted)).Count == 2
         );
         await ChangeMirrorAsync("promote", new { topics = (string[])["promoted"], force = true });
+        await UntilAsync("the promotion", () => cluster.IsPromotedAsync("promoted"));
 
         // The segment's roll writes the promotion into a snapshot.
         await SendAsync("promoted", 1, 120);
