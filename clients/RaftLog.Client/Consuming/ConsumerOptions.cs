@@ -61,8 +61,8 @@ public sealed record ConsumerOptions<TKey, TValue>
 
     /// <summary>
     /// The start position for partitions without a committed offset. With <see cref="Position.End"/>, a partition that
-    /// is added after the group has started in its topic is read from its first record.
-    /// Defaults to <see cref="Position.Earliest"/>.
+    /// is added after the group has started in its topic is read from its first record, and so is a topic that is
+    /// created while the consumer runs. Defaults to <see cref="Position.Earliest"/>.
     /// </summary>
     public Position StartAt { get; set; } = Position.Earliest;
 

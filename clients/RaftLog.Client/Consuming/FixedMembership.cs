@@ -10,6 +10,8 @@ internal sealed class FixedMembership(IEnumerable<TopicPartition> partitions) : 
 
     public bool IsStable => true;
 
+    public bool IsNew(string topic) => false;
+
     public void Resume(bool dropsFailure)
     {
         // There is no heartbeat loop to start.

@@ -43,6 +43,7 @@ internal sealed class GroupMembership : IMembership
     private readonly TopicCheck _topics;
     private readonly ITimer _sessionTimer;
     private readonly TopicPatternMonitor? _pattern;
+    private readonly HashSet<string> _newTopics = [];
     private GroupSettings _settings;
     private IGroupMember _member;
     private volatile TargetAssignment _target;
@@ -80,10 +81,10 @@ internal sealed class GroupMembership : IMembership
         _log = ConsumerLog.Of(client);
         _connections = new ConnectionSet(client.Services);
         _calls = new BrokerCalls(client.Options, _connections);
-
-        // A hosted handler reports missing topics itself.
-        _topics = new TopicCheck(settings.IsHosted ? [] : settings.Topics, client.Calls.ProbeTimeout, client.Time);
-        _pattern = settings.Pattern is { } pattern ? new TopicPatternMonitor(client, settings, pattern) : null;
+        _topics = new TopicCheck(settings.Topics, client.Calls.ProbeTimeout, client.Time, AddNewTopic);
+        _pattern = settings.Pattern is { } pattern
+            ? new TopicPatternMonitor(client, settings, pattern, AddNewTopic)
+            : null;
         _member = settings.IsClassic
             ? new ClassicProtocolMember(settings, () => client.Metadata.View)
             : new ConsumerProtocolMember(settings, Guid.NewGuid().ToString(), () => client.Metadata.View);
@@ -101,6 +102,12 @@ internal sealed class GroupMembership : IMembership
     public CommitIdentity? Identity => _identity;
 
     public bool IsStable => _identity is not null && !_isFailing;
+
+    public bool IsNew(string topic)
+    {
+        lock (_gate)
+            return _newTopics.Contains(topic);
+    }
 
     public void Resume(bool dropsFailure)
     {
@@ -248,6 +255,12 @@ internal sealed class GroupMembership : IMembership
         }
     }
 
+    private void AddNewTopic(string topic)
+    {
+        lock (_gate)
+            _newTopics.Add(topic);
+    }
+
     private RetryDeadline NewRetryDeadline() =>
         new($"Joining group {_settings.GroupId}", _client.Options.CallTimeout, _client.Options);
 
@@ -279,7 +292,9 @@ internal sealed class GroupMembership : IMembership
             var response = await _client
                 .Metadata.RequestAsync(wanted, mayCreate: false, _shutdown.Token, retryDeadline)
                 .ConfigureAwait(false);
-            foreach (var topic in _topics.FindMissing(response))
+
+            // A hosted handler reports missing topics itself.
+            foreach (var topic in _topics.FindMissing(response).Where(_ => !_settings.IsHosted))
                 ConsumerLog.NoTopic(_log, _settings.GroupId, topic);
         }
         catch (CallFailedException)

@@ -72,7 +72,8 @@ internal sealed class GroupOffsets(
             starts.Observe(
                 topic.Key,
                 TopicIdOf(topic.First()),
-                [.. topic.Select(p => committed.GetValueOrDefault(p.Name))]
+                [.. topic.Select(p => committed.GetValueOrDefault(p.Name))],
+                membership.IsNew(topic.Key)
             );
 
         var started = new List<OwnedPartition>(partitions.Count);

@@ -12,6 +12,9 @@ internal interface IMembership : IAsyncDisposable
     /// <summary>True if the consumer is a member, and its last request to the coordinator has succeeded.</summary>
     bool IsStable { get; }
 
+    /// <summary>Returns true if a subscribed topic did not exist when the consumer first joined its group.</summary>
+    bool IsNew(string topic);
+
     /// <summary>Starts the membership, or resumes it after a failure.</summary>
     /// <param name="dropsFailure">True to retry after an unreported failure instead of throwing it.</param>
     /// <exception cref="RaftLogException">The membership has failed since the last call.</exception>

@@ -22,11 +22,14 @@ internal sealed class StartPositions(Position startAt)
     /// <param name="topic">The topic's name.</param>
     /// <param name="topicId">Its id.</param>
     /// <param name="offsets">The group's offset in each of its partitions; null for none.</param>
-    internal void Observe(string topic, Guid topicId, IReadOnlyList<StoredOffset?> offsets)
+    /// <param name="isNew">True if the topic was created after the consumer had started.</param>
+    internal void Observe(string topic, Guid topicId, IReadOnlyList<StoredOffset?> offsets, bool isNew)
     {
         var partitions = Math.Min(offsets.Count, FindOriginalCount(offsets) ?? int.MaxValue);
         if (_originals.TryGetValue(topic, out var known))
             partitions = known.TopicId == topicId ? Math.Min(partitions, known.Partitions) : 0;
+        else if (isNew)
+            partitions = 0;
         _originals[topic] = (topicId, partitions);
     }
 

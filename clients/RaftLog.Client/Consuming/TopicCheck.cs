@@ -7,7 +7,13 @@ namespace RaftLog.Client.Consuming;
 /// <param name="topics">The subscribed topics.</param>
 /// <param name="lagMax">The time allowed for a new topic to propagate to all brokers.</param>
 /// <param name="time">The clock.</param>
-internal sealed class TopicCheck(IEnumerable<string> topics, TimeSpan lagMax, TimeProvider time)
+/// <param name="onAbsent">Called at once for a topic that does not exist, and has not existed since the start.</param>
+internal sealed class TopicCheck(
+    IEnumerable<string> topics,
+    TimeSpan lagMax,
+    TimeProvider time,
+    Action<string>? onAbsent = null
+)
 {
     private readonly HashSet<string> _unseen = new(topics, StringComparer.Ordinal);
     private long? _since;
@@ -25,6 +31,10 @@ internal sealed class TopicCheck(IEnumerable<string> topics, TimeSpan lagMax, Ti
         foreach (var topic in response.Topics)
         {
             var isMissing = topic.ErrorCode is ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException;
+
+            // A broker that has just started knows neither brokers nor topics.
+            if (isMissing && response.Brokers.Count > 0 && _unseen.Contains(topic.Name!))
+                onAbsent?.Invoke(topic.Name!);
             if (isMissing && !isLate)
                 continue;
             if (_unseen.Remove(topic.Name!) && isMissing)

@@ -5,7 +5,16 @@ namespace RaftLog.Client.Consuming;
 /// <summary>
 /// Periodically lists the cluster's topics and reports changes in those that match a member's pattern. Not thread-safe.
 /// </summary>
-internal sealed class TopicPatternMonitor(ClientCore client, GroupSettings settings, TopicPattern pattern)
+/// <param name="client">The client.</param>
+/// <param name="settings">The group settings.</param>
+/// <param name="pattern">The member's pattern.</param>
+/// <param name="onCreated">Called for each matching topic that an earlier listing lacked.</param>
+internal sealed class TopicPatternMonitor(
+    ClientCore client,
+    GroupSettings settings,
+    TopicPattern pattern,
+    Action<string> onCreated
+)
 {
     private string[]? _matches;
     private long _listedAt;
@@ -50,6 +59,8 @@ internal sealed class TopicPatternMonitor(ClientCore client, GroupSettings setti
         string[] added = [.. matches.Except(_matches ?? [])];
         if (added.Length > 0)
             await client.Metadata.RequestAsync(added, mayCreate: false, ct, retryDeadline).ConfigureAwait(false);
+        if (_matches is not null)
+            Array.ForEach(added, onCreated);
         _matches = matches;
         if (matches.Length == 0)
             ConsumerLog.PatternMatchesNothing(ConsumerLog.Of(client), settings.GroupId, pattern.Text);

@@ -93,6 +93,35 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
         Assert.Equal(1, (await next.ReadAsync(Ct).FirstAsync(Ct)).Value);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_consumer_that_starts_at_the_end_reads_a_later_topic_from_its_start(bool usesPattern)
+    {
+        await using var client = broker.Connect();
+        var old = await client.CreateFilledAsync(1, [0]);
+        var (later, isWritten) = ($"{old}-later", new TaskCompletionSource());
+        var options = Options(old) with
+        {
+            Topics = usesPattern ? [] : [old, later],
+            TopicPattern = usesPattern ? $"{old}.*" : null,
+            TopicPatternRefreshInterval = TimeSpan.FromMilliseconds(100),
+            StartAt = Position.End,
+
+            // The consumer looks up the later topic's start only after this callback.
+            OnPartitionsAssigned = async (_, ct) => await isWritten.Task.WaitAsync(ct),
+        };
+        await using var consumer = client.CreateConsumer(options);
+        var first = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
+        await Waiting.UntilAsync(() => consumer.Partitions.Count == 1);
+
+        await client.Admin.CreateTopicAsync(new(later) { Partitions = 1 }, ct: Ct);
+        await client.CreateProducer<string, int>().SendAsync(later, "k", 1, ct: Ct);
+        isWritten.SetResult();
+
+        Assert.Equal(1, (await first).Value);
+    }
+
     [Fact]
     public async Task A_member_whose_heartbeats_fail_loses_its_partitions_after_its_session_and_rejoins_after_a_long_outage()
     {
