@@ -145,6 +145,26 @@ public sealed class HandlerSetupTests
     }
 
     [Fact]
+    public async Task A_retry_topic_that_another_application_uses_is_reported()
+    {
+        await using var broker = await StartBrokerAsync("failing");
+        await broker.CreateTopicAsync("retry", cancellationToken: Ct);
+        await using var billing = await Application.StartAsync(
+            broker.BootstrapServers,
+            static (_, _) => throw new TimeoutException(),
+            static o => (o.AttemptsMax, o.RetryTopics) = (1, [new("retry", TimeSpan.FromHours(1))])
+        );
+
+        await using var shipping = await Application.StartAsync(
+            broker.BootstrapServers,
+            new Journal().Write,
+            static o => (o.GroupId, o.RetryTopics) = ("shipping", [new("retry", TimeSpan.FromMilliseconds(1))])
+        );
+
+        await shipping.UntilHealthAsync(HealthStatus.Degraded, "retry has failed records of group billing");
+    }
+
+    [Fact]
     public async Task Records_in_a_former_retry_topic_are_reported()
     {
         await using var broker = await StartBrokerAsync("failing");

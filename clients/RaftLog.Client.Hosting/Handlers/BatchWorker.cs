@@ -187,7 +187,7 @@ internal sealed class BatchWorker<TKey, TValue>(
         await handler.BatchLock.WaitAsync(stopOrRevoke).ConfigureAwait(false);
         try
         {
-            RawRecord[] originals = [.. batch.Select(record => worker.Stage.OriginalOf(record))];
+            RawRecord[] originals = [.. batch.Select(record => worker.OriginalOf(record))];
             var attempt = worker.Processor.TryBatchAsync(originals, CallAsync, worker.ShutdownTimeout);
             if (await attempt.ConfigureAwait(false) is { } failure)
                 return failure;

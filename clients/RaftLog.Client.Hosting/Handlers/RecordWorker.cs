@@ -14,6 +14,7 @@ namespace RaftLog.Client.Hosting.Handlers;
 internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> handler, RetryStage stage)
 {
     private int _unreadable;
+    private int _hasLoggedOtherGroup;
 
     internal required Consumer<byte[], byte[]> Consumer { get; init; }
 
@@ -64,6 +65,26 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
             ? Task.Delay(delay, Time, ct)
             : Task.CompletedTask;
 
+    /// <summary>
+    /// Returns a record as it was in the handler's own topic. A retry of another group is reported but still processed,
+    /// because that group may be this handler's former group.
+    /// </summary>
+    internal RawRecord OriginalOf(in RawRecord record)
+    {
+        if (stage.Source is not { } retry)
+            return record;
+        if (record.Headers.GetText(DeadLetterHeaders.Group) is { } group && group != Options.GroupId)
+        {
+            var problem =
+                $"retry topic {retry.Topic} has failed records of group {group}, which this handler processes too. Give each group its own retry topics";
+            Status.SetPartialFailure(problem, isOver: static () => false);
+            if (Interlocked.Exchange(ref _hasLoggedOtherGroup, 1) == 0)
+                HandlerLog.SetupProblem(Log, Status.Handler, problem);
+        }
+
+        return FailedRecords.OriginalOf(record);
+    }
+
     /// <summary>Makes one attempt. The token cancels only the wait for another call of a batch handler.</summary>
     /// <returns>Null on success.</returns>
     internal async ValueTask<Failure?> TryAsync(RawRecord record, int attempt, CancellationToken stopOrRevoke)
@@ -73,7 +94,7 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
             await batchLock.WaitAsync(stopOrRevoke).ConfigureAwait(false);
         try
         {
-            return await Processor.TryAsync(stage.OriginalOf(record), CallAsync, ShutdownTimeout).ConfigureAwait(false);
+            return await Processor.TryAsync(OriginalOf(record), CallAsync, ShutdownTimeout).ConfigureAwait(false);
         }
         finally
         {

@@ -15,8 +15,4 @@ internal sealed record RetryStage(RetryTopic? Source, RetryTopic? Next)
         Source is null ? TimeSpan.Zero
         : timestamp >= now ? Source.Delay
         : Source.Delay - (now - timestamp);
-
-    /// <summary>Returns a record as it was in the handler's own topic.</summary>
-    internal ConsumedRecord<byte[], byte[]> OriginalOf(in ConsumedRecord<byte[], byte[]> record) =>
-        Source is null ? record : FailedRecords.OriginalOf(record);
 }
