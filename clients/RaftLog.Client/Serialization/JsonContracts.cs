@@ -11,11 +11,14 @@ namespace RaftLog.Client.Serialization;
 /// Finds the members that System.Text.Json drops, or treats differently from their Newtonsoft.Json attributes. Trimming
 /// can hide such a member.
 /// </summary>
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "A type that is trimmed is not reported.")]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A member that is trimmed is not reported.")]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A member that is trimmed is not reported.")]
 internal static class JsonContracts
 {
     private const string NewtonsoftIgnore = "Newtonsoft.Json.JsonIgnoreAttribute";
     private const string NewtonsoftProperty = "Newtonsoft.Json.JsonPropertyAttribute";
+    private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
     /// <summary>Returns the contracts of a type and of all types that it contains.</summary>
     private static List<JsonTypeInfo> Of(JsonTypeInfo root)
@@ -59,6 +62,10 @@ internal static class JsonContracts
                 problems.Add(
                     $"{type}.{field.Name} is a field, which System.Text.Json drops. Add [JsonInclude] or [JsonIgnore]"
                 );
+            if (isWriting && FindUndeclaredSubtype(contract) is { } subtype)
+                problems.Add(
+                    $"{subtype.Name} is written as a {type}, without its own members. Add [JsonDerivedType(typeof({subtype.Name}), \"{subtype.Name}\")] to {type}"
+                );
             foreach (var property in contract.Properties.Where(static each => each.Get is not null))
             {
                 if (NewtonsoftNameOf(property) is { } name && name != property.Name)
@@ -99,38 +106,96 @@ internal static class JsonContracts
         && !field.IsDefined(typeof(JsonIgnoreAttribute))
         && AttributeOf(field, NewtonsoftIgnore) is null;
 
-    /// <summary>A constant or a computed property has no state to lose.</summary>
-    private static bool HasState(PropertyInfo member) =>
-        member.SetMethod is not null
-        || (
-            member.GetMethod?.IsDefined(typeof(CompilerGeneratedAttribute)) == true
-                ? member.PropertyType is { IsArray: false, IsGenericType: true } type
-                    && (
-                        typeof(ICollection).IsAssignableFrom(type)
-                        || type.Name is "IList`1" or "ICollection`1" or "IDictionary`2" or "ISet`1" or "HashSet`1"
-                    )
-                : typeof(IEnumerable).IsAssignableFrom(member.PropertyType)
-                    && member.PropertyType != typeof(string)
-                    && member.DeclaringType?.GetField(
-                        $"_{member.Name}",
-                        BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.IgnoreCase
-                    )
-                        is not null
-        );
+    /// <summary>
+    /// Finds a type in the same assembly that adds properties. With polymorphism, an undeclared type fails loudly.
+    /// </summary>
+    private static Type? FindUndeclaredSubtype(JsonTypeInfo contract) =>
+        contract is { Type: { IsSealed: false } type, PolymorphismOptions: null }
+            ? Array.Find(TypesOf(type.Assembly), other =>
+                other is { IsAbstract: false }
+                && other != type
+                && type.IsAssignableFrom(other)
+                && SettableNamesOf(other).Except(type.GetProperties().Select(static each => each.Name)).Any()
+            )
+            : null;
+
+    private static IEnumerable<string> SettableNamesOf(Type type) =>
+        type.GetProperties().Where(static each => each.CanWrite).Select(static each => each.Name);
+
+    private static Type?[] TypesOf(Assembly assembly)
+    {
+        try
+        {
+            return assembly.GetTypes();
+        }
+        catch (ReflectionTypeLoadException e)
+        {
+            return e.Types;
+        }
+    }
 
     private static bool IsLeftEmpty(JsonPropertyInfo property, JsonTypeInfo contract) =>
         property is { Set: null, AttributeProvider: PropertyInfo member }
-        && HasState(member)
         && (
             property.ObjectCreationHandling
             ?? contract.PreferredPropertyObjectCreationHandling
             ?? contract.Options.PreferredObjectCreationHandling
         ) != JsonObjectCreationHandling.Populate
         && !contract.Type.IsAbstract
-        && !contract
-            .Type.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+        && !IsConstructorParameter(member.Name, contract)
+        && HasState(member, contract);
+
+    /// <summary>A constant or a computed property has no state to lose.</summary>
+    private static bool HasState(PropertyInfo member, JsonTypeInfo contract) =>
+        member.SetMethod is not null
+        || (
+            member.GetMethod?.IsDefined(typeof(CompilerGeneratedAttribute)) == true
+                ? IsMutable(member.PropertyType)
+                : member.DeclaringType?.GetFields(Instance).Any(field => IsOnlyViewOf(field, member, contract)) == true
+        );
+
+    private static bool IsMutable(Type type) =>
+        typeof(IEnumerable).IsAssignableFrom(type)
+            ? type.IsGenericType
+                && (
+                    typeof(ICollection).IsAssignableFrom(type)
+                    || type.Name is "IList`1" or "ICollection`1" or "IDictionary`2" or "ISet`1" or "HashSet`1"
+                )
+            : !type.IsValueType && type.GetProperties().Any(HasMutatingSetter);
+
+    /// <summary>An <c>init</c> accessor has a required modifier.</summary>
+    private static bool HasMutatingSetter(PropertyInfo member) =>
+        member.SetMethod is { IsStatic: false, IsPublic: true } setter
+        && setter.ReturnParameter.GetRequiredCustomModifiers() is [];
+
+    /// <summary>
+    /// Returns true if a property can expose a private collection that deserialization does not fill.
+    /// </summary>
+    private static bool IsOnlyViewOf(FieldInfo field, PropertyInfo view, JsonTypeInfo contract)
+    {
+        var name = field.Name.TrimStart('_');
+        return !field.IsPublic
+            && !field.IsDefined(typeof(CompilerGeneratedAttribute))
+            && !field.IsDefined(typeof(JsonIncludeAttribute))
+            && IsMutable(field.FieldType)
+            && typeof(IEnumerable).IsAssignableFrom(view.PropertyType)
+            && view.PropertyType.IsGenericType
+            && view.PropertyType.GenericTypeArguments.SequenceEqual(field.FieldType.GenericTypeArguments)
+            && !IsConstructorParameter(name, contract)
+            && !contract.Properties.Any(other =>
+                other.Set is not null
+                && (
+                    other.PropertyType.IsAssignableFrom(field.FieldType)
+                    || name.Equals(other.Name, StringComparison.OrdinalIgnoreCase)
+                )
+            );
+    }
+
+    private static bool IsConstructorParameter(string name, JsonTypeInfo contract) =>
+        contract
+            .Type.GetConstructors(Instance)
             .SelectMany(static constructor => constructor.GetParameters())
-            .Any(parameter => member.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase));
+            .Any(parameter => name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Null if the property has no such name, or if System.Text.Json's attribute overrides it.</summary>
     private static string? NewtonsoftNameOf(JsonPropertyInfo property) =>

@@ -6,8 +6,8 @@ namespace RaftLog.Client.Tests.Serialization;
 public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
 {
     [Theory]
-    [InlineData(true, "Line.Discount")]
-    [InlineData(false, "Order.Notes", "Order.Total", "Order.Tags", "Line.Discount")]
+    [InlineData(true, "Card", "Line.Discount")]
+    [InlineData(false, "Order.Notes", "Order.Total", "Order.Tags", "Order.Address", "Line.Discount")]
     public void Members_that_json_would_lose_are_named(bool isWriting, params string[] members)
     {
         var problems = ((ICheckedSerde)Serdes.Json<Order>()).FindProblems(isWriting);
@@ -35,7 +35,7 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
 
     private sealed class Order(List<Line> lines)
     {
-        private readonly List<string> _tags = [];
+        private readonly List<string> _labels = [];
 
         public List<Line> Lines { get; } = lines;
 
@@ -43,12 +43,36 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
 
         public int Total { get; private set; }
 
-        public IReadOnlyList<string> Tags => _tags;
+        public IReadOnlyList<string> Tags => _labels;
+
+        public Address Address { get; } = new();
+
+        public Currency Currency { get; } = new("EUR");
+
+        public Payment? Payment { get; set; }
+
+        public Delivery? Delivery { get; set; }
 
         public IReadOnlyList<string> Currencies { get; } = ["EUR"];
 
         public IEnumerable<int> Discounts => Lines.Select(static line => line.Discount + line.Cents);
     }
+
+    private sealed class Address
+    {
+        public string City { get; set; } = "";
+    }
+
+    private sealed record Currency(string Code);
+
+    private record Payment(int Cents);
+
+    private sealed record Card(int Cents, string Number) : Payment(Cents);
+
+    [JsonDerivedType(typeof(Parcel), "parcel")]
+    private record Delivery;
+
+    private sealed record Parcel(int Grams) : Delivery;
 
     private sealed class Line
     {
