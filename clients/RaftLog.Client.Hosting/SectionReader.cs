@@ -31,7 +31,11 @@ internal abstract class SectionReader
             return items.Contains(null) ? null : string.Join(',', items);
         }
 
-        Errors.Add($"{key.Path}: must be a string or a list of strings. Write {example}.");
+        Errors.Add(
+            string.IsNullOrEmpty(key.Value)
+                ? $"{key.Path}: must be a string or a list of strings. Write {example}."
+                : $"{key.Path}: one configuration source has a string, and another has a list. Use one form in both, or override an item as {key.Path}:0."
+        );
         return null;
     }
 

@@ -49,6 +49,8 @@ public sealed class HandlerConfigurationTests
     [InlineData(""" "DeadLeterTopic": "d" """, "H:DeadLeterTopic: unknown key. Did you mean DeadLetterTopic?")]
     [InlineData(""" "Processing": 4 """, "H:Processing: a plain value is not valid here")]
     [InlineData(""" "StartAt": "Newest" """, "H:StartAt: 'Newest' is not a position")]
+    [InlineData(""" "StartAt": "01:00:00" """, "H:StartAt: '01:00:00' is not a position")]
+    [InlineData(""" "Topics": "a,b", "Topics:0": "c" """, "H:Topics: one configuration source has a string")]
     [InlineData("", "H: the configuration has no such section")]
     public void A_mistake_is_named_with_its_path(string keys, string error)
     {

@@ -15,12 +15,13 @@ internal sealed class PositionConverter : TypeConverter
             "EARLIEST" => Position.Earliest,
             "END" or "LATEST" => Position.End,
             var text
-                when DateTimeOffset.TryParse(
-                    text,
-                    CultureInfo.InvariantCulture,
-                    DateTimeStyles.AssumeUniversal,
-                    out var time
-                ) => Position.AtTime(time),
+                when !TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out _) // it would mean that time today
+                    && DateTimeOffset.TryParse(
+                        text,
+                        CultureInfo.InvariantCulture,
+                        DateTimeStyles.AssumeUniversal,
+                        out var time
+                    ) => Position.AtTime(time),
             _ => throw new FormatException(
                 $"'{value}' is not a position. Write Earliest, End, or a time such as 2030-01-31T08:00:00Z."
             ),
