@@ -10,7 +10,7 @@ internal sealed class ElectionRules(ReplicaState state)
     private readonly VoteTally _tally = new();
 
     /// <summary>True if the leader requested the current campaign with TimeoutNow.</summary>
-    private bool _urgent;
+    private bool _isTransfer;
 
     /// <summary>
     /// True if this replica may become a candidate. It must be a voter (or a former voter whose removal is not known to
@@ -46,7 +46,7 @@ internal sealed class ElectionRules(ReplicaState state)
     {
         if (!MayCampaign)
             return;
-        _urgent = false;
+        _isTransfer = false;
         if (state.Options.PreVote)
             StartPreVote();
         else
@@ -66,7 +66,7 @@ internal sealed class ElectionRules(ReplicaState state)
             return;
         }
 
-        _urgent = true;
+        _isTransfer = true;
         StartVote();
     }
 
@@ -78,8 +78,7 @@ internal sealed class ElectionRules(ReplicaState state)
         state.Send(
             state.Reply(message, RaftMessageKind.AppendEntriesResponse) with
             {
-                Rejected = true,
-                Urgent = true,
+                IsFollowerRequest = true,
                 MatchIndex = state.ValidatedIndex,
                 AckableIndex = LogIndex.Min(state.Log.AckableIndex, state.ValidatedIndex),
                 LastIndex = state.Log.LastIndex,
@@ -96,15 +95,17 @@ internal sealed class ElectionRules(ReplicaState state)
         Respond(message, RaftMessageKind.PreVoteResponse, granted);
     }
 
-    public void OnVoteRequest(in RaftMessage message)
+    /// <summary>The receiver of RequestVote (Raft figure 2).</summary>
+    public void OnRequestVote(in RaftMessage message)
     {
+        // Rule 2: the vote is free, or already belongs to this candidate.
         var candidate = new Member(message.From, message.FromReplica);
         var free = state.Vote.IsNone
             ? state.Leader.Node.IsNone
             : state.Vote == candidate.Node && state.VoteReplica == candidate.ReplicaUuid;
 
-        // Membership is not checked: this replica may not have seen the configuration that makes the candidate a voter
-        // (trap 15).
+        // Rule 1, and the comparison of the logs in rule 2. Membership is not checked: this replica may not have seen
+        // the configuration that makes the candidate a voter (trap 15).
         var granted = message.Term == state.Term && free && MayLead(message);
         if (granted)
             state.GrantVote(candidate);
@@ -180,7 +181,7 @@ internal sealed class ElectionRules(ReplicaState state)
                     CampaignTerm = campaign,
                     LastIndex = state.Log.LastIndex,
                     LastTerm = state.Log.LastTerm,
-                    Urgent = _urgent,
+                    IsLeadershipTransfer = _isTransfer,
                     Suspect = state.IsSuspect,
                 }
             );
@@ -201,14 +202,15 @@ internal sealed class ElectionRules(ReplicaState state)
     private VoterState StateOf(in RaftMessage response)
     {
         var isAhead = !state.LastPosition.Reaches(new LogPosition(response.LastTerm, response.LastIndex));
-        return response switch
+        return response.Vote switch
         {
-            { Rejected: true, Urgent: false } => VoterState.Unavailable,
-            { Rejected: true, Suspect: false } => VoterState.RefillingWithFloor,
-            { Rejected: true } => isAhead ? VoterState.RefillingAhead : VoterState.Refilling,
-            { Suspect: false } => VoterState.Clean,
+            VoteResult.Rejected => VoterState.Unavailable,
+            VoteResult.Granted => VoterState.Clean,
+            VoteResult.GrantedByRefillingWithFloor => VoterState.RefillingWithFloor,
+            VoteResult.GrantedByRefilling => isAhead ? VoterState.RefillingAhead : VoterState.Refilling,
             _ when isAhead => VoterState.WitnessAhead,
-            _ => response.Urgent ? VoterState.Suspect : VoterState.Outdated,
+            VoteResult.GrantedBySuspect => VoterState.Suspect,
+            _ => VoterState.Outdated,
         };
     }
 
@@ -217,19 +219,23 @@ internal sealed class ElectionRules(ReplicaState state)
         request.LastTerm > state.Log.LastTerm
         || (request.LastTerm == state.Log.LastTerm && request.LastIndex >= state.Log.LastIndex);
 
+    private VoteResult GrantFor(in RaftMessage request)
+    {
+        if (state.IsRefilling)
+            return HasFloor ? VoteResult.GrantedByRefillingWithFloor : VoteResult.GrantedByRefilling;
+        if (state.IsSuspect)
+            return HasFloor || !state.HasMissedConfiguration
+                ? VoteResult.GrantedBySuspect
+                : VoteResult.GrantedUnchecked;
+        return IsUpToDate(request) ? VoteResult.Granted : VoteResult.GrantedUnchecked;
+    }
+
     private void Respond(in RaftMessage request, RaftMessageKind kind, bool granted) =>
         state.Send(
             state.Reply(request, kind) with
             {
                 CampaignTerm = request.CampaignTerm,
-
-                // A refilling voter grants its vote by setting both Rejected and Urgent. A candidate that runs release
-                // 0.1.0 reads this as a rejection. That is intended: it would otherwise count the vote as a suspect
-                // replica's vote, which is unsafe (ADR 0028).
-                Rejected = !granted || state.IsRefilling,
-                Urgent =
-                    granted && (state.IsRefilling || (state.IsSuspect && (HasFloor || !state.HasMissedConfiguration))),
-                Suspect = state.IsRefilling ? !HasFloor : state.IsSuspect || (granted && !IsUpToDate(request)),
+                Vote = granted ? GrantFor(request) : VoteResult.Rejected,
                 LastIndex = state.Log.LastIndex,
                 LastTerm = state.Log.LastTerm,
             }

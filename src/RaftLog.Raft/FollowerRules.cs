@@ -19,10 +19,13 @@ internal sealed class FollowerRules(ReplicaState state)
 
     public bool WantsCommits { get; set; }
 
-    public void OnAppend(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
+    /// <summary>The receiver of AppendEntries (Raft figure 2). <see cref="RaftNode"/> has applied rule 1.</summary>
+    public void OnAppendEntries(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
     {
         if (state.Installing is not null || !IsWellFormed(message, entries))
             return;
+
+        // Rule 2: the log must contain the entry before the range.
         if (!IsPrefixShared(message))
         {
             Reject(message);
@@ -31,20 +34,22 @@ internal sealed class FollowerRules(ReplicaState state)
 
         // Trap 9: never append an entry before its term is durable locally. The response reports that the prefix
         // matches, so the leader resends the entries. The response is held until the term is durable.
-        var asked = message.Urgent || entries.Length > 0;
+        var asked = message.RequestsResponse || entries.Length > 0;
         if (!state.IsTermDurable)
             entries = default;
         if (state.IsWitness)
             entries = _gaps.Of(entries, state.Log.EndOffset);
+
+        // Rules 3 and 4: delete conflicting entries, and append the new entries.
         var appended = Take(entries, out var validated);
         state.Validated(LogIndex.Max(validated, message.PrevIndex));
 
-        // Trap 6: commit only entries that are known to match this leader's log in this term.
+        // Rule 5, trap 6: commit only entries that are known to match this leader's log in this term.
         state.AdvanceCommit(LogIndex.Min(message.CommitIndex, state.ValidatedIndex));
 
         // New entries are acknowledged once durable. Probes and requests without new entries are acknowledged
         // immediately.
-        _ackDue |= appended ? message.Urgent : asked || HasUnreportedProgress;
+        _ackDue |= appended ? message.RequestsResponse : asked || HasUnreportedProgress;
     }
 
     /// <summary>
@@ -94,8 +99,7 @@ internal sealed class FollowerRules(ReplicaState state)
         state.Send(
             Acknowledged(state.To(state.Leader, RaftMessageKind.AppendEntriesResponse)) with
             {
-                Rejected = true,
-                Urgent = true,
+                IsFollowerRequest = true,
                 Sequence = state.LastSequence,
             }
         );
@@ -112,7 +116,7 @@ internal sealed class FollowerRules(ReplicaState state)
         state.Send(
             Acknowledged(state.To(state.Leader, RaftMessageKind.AppendEntriesResponse)) with
             {
-                Urgent = WantsCommits,
+                WantsCommits = WantsCommits,
                 Sequence = state.LastSequence,
             }
         );

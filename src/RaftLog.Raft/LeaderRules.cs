@@ -167,7 +167,7 @@ internal sealed class LeaderRules
         if (message.Rejected)
             OnRejection(message, peer);
         else
-            peer.WantsCommits = message.Urgent;
+            peer.WantsCommits = message.WantsCommits;
     }
 
     /// <summary>Appends a no-op for a follower that is waiting for a commit and already has the whole log.</summary>
@@ -194,7 +194,7 @@ internal sealed class LeaderRules
             && !NeedsSnapshot(peer)
         )
         {
-            SendAppend(peer, peer.Next - 1, urgent: true);
+            SendAppend(peer, peer.Next - 1, requestsResponse: true);
         }
 
         // The follower restarted in this term. It needs an AppendEntries to revalidate its log before it can advance
@@ -204,7 +204,7 @@ internal sealed class LeaderRules
             && (peer.Match == _state.Log.LastIndex || Space.IsPaused(peer))
             && message.MatchIndex < peer.Match
         )
-            SendAppend(peer, peer.Next - 1, urgent: true);
+            SendAppend(peer, peer.Next - 1, requestsResponse: true);
 
         peer.MatchAtHeartbeat = peer.Match;
     }
@@ -433,7 +433,7 @@ internal sealed class LeaderRules
             var probed = peer.HasProbedWithEntries ? peer.Next - 1 : Limit(peer);
             peer.IsProbing = true;
             peer.HasProbedWithEntries |= probed >= peer.Next;
-            SendAppend(peer, probed, urgent: true);
+            SendAppend(peer, probed, requestsResponse: true);
             return;
         }
 
@@ -443,7 +443,7 @@ internal sealed class LeaderRules
             var last = Limit(peer);
             if (last < peer.Next || IsThrottled(peer, last))
                 break;
-            SendAppend(peer, last, urgent: false);
+            SendAppend(peer, last, requestsResponse: false);
             peer.Sent(last);
             sent = true;
         }
@@ -455,7 +455,7 @@ internal sealed class LeaderRules
             && peer.Next > _state.Log.LastIndex
             && peer.SentCommit < _state.CommitIndex
         )
-            SendAppend(peer, peer.Next - 1, urgent: false);
+            SendAppend(peer, peer.Next - 1, requestsResponse: false);
     }
 
     /// <summary>A member without space may drop what it gets, so it gets one message at a time.</summary>
@@ -492,7 +492,7 @@ internal sealed class LeaderRules
             : _state.Log.LimitBytes(peer.Next, _state.Options.MaxAppendBytes);
     }
 
-    private void SendAppend(Progress peer, LogIndex last, bool urgent)
+    private void SendAppend(Progress peer, LogIndex last, bool requestsResponse)
     {
         peer.SentCommit = _state.CommitIndex;
         _state.Send(
@@ -503,7 +503,7 @@ internal sealed class LeaderRules
                 LastIndex = last,
                 CommitIndex = _state.CommitIndex,
                 Sequence = Clock.NextSequence(),
-                Urgent = urgent,
+                RequestsResponse = requestsResponse,
                 Suspect = peer.HasLostTail,
                 SuspectNonce = peer.ClearedNonce,
             }
@@ -542,7 +542,7 @@ internal sealed class LeaderRules
 
         if (best is not null)
         {
-            SendAppend(best, best.Next - 1, urgent: false);
+            SendAppend(best, best.Next - 1, requestsResponse: false);
             _state.Send(_state.To(best.Member, RaftMessageKind.TimeoutNow) with { Sequence = Clock.NextSequence() });
         }
 

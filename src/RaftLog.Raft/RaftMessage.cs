@@ -12,7 +12,7 @@ namespace RaftLog.Raft;
 /// message into several contiguous messages. It may send fewer entries than specified, but never different entries: it
 /// reads a range only while the node is still the leader of <see cref="Term"/>, and otherwise drops the message.
 /// </remarks>
-public readonly record struct RaftMessage
+public readonly partial record struct RaftMessage
 {
     /// <summary>The message type.</summary>
     public required RaftMessageKind Kind { get; init; }
@@ -121,25 +121,18 @@ public readonly record struct RaftMessage
         init => ReadId = value.Value;
     }
 
-    /// <summary>Responses: true if the request was rejected.</summary>
+    /// <summary>Responses: true if the request was rejected. For votes, use <see cref="Vote"/>.</summary>
     public bool Rejected { get; init; }
 
     /// <summary>
-    /// A flag whose meaning depends on the message. In a vote request, it means that the leader requested this
-    /// campaign, so voters may vote despite recent leader contact. In an AppendEntries, it asks for an immediate
-    /// response, without waiting for the flush. In a rejected AppendEntriesResponse, the sender declines a leadership
-    /// transfer or, if no transfer is in progress, requests a new entry. In a rejected vote or pre-vote, the sender is
-    /// refilling and in fact grants the vote. That vote counts as <see cref="VoterState.Refilling"/>, or as
-    /// <see cref="VoterState.RefillingWithFloor"/> if <see cref="Suspect"/> is not set. In a vote or pre-vote granted
-    /// by a suspect replica, the flag means that the sender is not <see cref="VoterState.Outdated"/>. In an
-    /// accepted AppendEntriesResponse, it is the sender's <see cref="RaftNode.WantsCommits"/>.
+    /// The wire bit behind <see cref="Vote"/>, <see cref="IsLeadershipTransfer"/>, <see cref="RequestsResponse"/>,
+    /// <see cref="WantsCommits"/>, <see cref="IsFollowerRequest"/> and <see cref="IsTemporaryRejection"/>. Use those.
     /// </summary>
     public bool Urgent { get; init; }
 
     /// <summary>
-    /// In a vote, true if the voter may have lost acknowledged entries, so its vote counts only in a unanimous election
-    /// (ADR 0006). In a leader's message, true if the receiver lost entries it had acknowledged to this leader and must
-    /// mark itself suspect.
+    /// In a leader's message, true if the receiver lost entries it had acknowledged to this leader and must mark itself
+    /// suspect. In a follower's response, true if the sender is suspect (ADR 0006). For votes, use <see cref="Vote"/>.
     /// </summary>
     public bool Suspect { get; init; }
 

@@ -655,7 +655,7 @@ public sealed class RaftNode
             // The term must not be raised by a pre-vote, or by a vote request that arrives while the leader is alive.
             if (message.Kind == RaftMessageKind.PreVoteRequest)
                 return true;
-            if (message.Kind == RaftMessageKind.VoteRequest && _state.IsInLeaderLease && !message.Urgent)
+            if (message.Kind == RaftMessageKind.VoteRequest && _state.IsInLeaderLease && !message.IsLeadershipTransfer)
                 return false;
             _state.BecomeFollower(message.Term, LeaderIn(message));
             return true;
@@ -704,19 +704,19 @@ public sealed class RaftNode
                 _election.OnPreVoteRequest(message);
                 break;
             case RaftMessageKind.VoteRequest:
-                _election.OnVoteRequest(message);
+                _election.OnRequestVote(message);
                 break;
             case RaftMessageKind.PreVoteResponse or RaftMessageKind.VoteResponse:
                 _election.OnVote(message, sender);
                 break;
             case RaftMessageKind.AppendEntries:
-                _follower.OnAppend(message, entries);
+                _follower.OnAppendEntries(message, entries);
                 break;
             case RaftMessageKind.Heartbeat:
                 _follower.OnHeartbeat(message);
                 break;
             case RaftMessageKind.InstallSnapshot:
-                _snapshots.OnChunk(message);
+                _snapshots.OnInstallSnapshot(message);
                 break;
             case RaftMessageKind.TimeoutNow:
                 _election.OnTimeoutNow(message);
@@ -728,7 +728,7 @@ public sealed class RaftNode
                 _reads.OnResponse(message);
                 break;
             case RaftMessageKind.AppendEntriesResponse when peer is not null:
-                if (message is { Rejected: true, Urgent: true } && !_transfer.Declined(sender))
+                if (message.IsFollowerRequest && !_transfer.Declined(sender))
                     _leader.OnEntryRequest(message);
                 _leader.OnAppendResponse(message, peer);
                 break;

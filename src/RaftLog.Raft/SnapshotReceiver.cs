@@ -15,7 +15,8 @@ internal sealed class SnapshotReceiver(ReplicaState state)
     /// </summary>
     public SnapshotDescriptor? ToInstall { get; private set; }
 
-    public void OnChunk(in RaftMessage message)
+    /// <summary>The receiver of InstallSnapshot (Raft figure 13). <see cref="RaftNode"/> has applied rule 1.</summary>
+    public void OnInstallSnapshot(in RaftMessage message)
     {
         if (message.Snapshot is not { } snapshot || !IsWellFormed(message, snapshot))
             return;
@@ -29,8 +30,8 @@ internal sealed class SnapshotReceiver(ReplicaState state)
             return;
         }
 
-        // The log holds the snapshot's last entry, so it already holds everything in the snapshot. Keep the log,
-        // including any later entries (Raft figure 13, rule 6).
+        // Rule 6: the log holds the snapshot's last entry, so it already holds everything in the snapshot. Keep the
+        // log, including any later entries.
         if (state.Log.Matches(snapshot.LastIndex, snapshot.LastTerm))
         {
             state.Validated(snapshot.LastIndex);
@@ -39,6 +40,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
             return;
         }
 
+        // Rules 2 to 4: write the chunks in order.
         if (!IsSame(snapshot) || _sender != message.FromReplica)
             Begin(snapshot, message);
         if (_isWriting)
@@ -90,6 +92,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
         ReportProgress(snapshot, 0, done: false);
     }
 
+    /// <summary>Rules 7 and 8: the snapshot replaces the log and the membership.</summary>
     public void OnInstalled(SnapshotDescriptor snapshot)
     {
         Invariant.Check(state.Installing is { } installing && installing.LastIndex == snapshot.LastIndex);

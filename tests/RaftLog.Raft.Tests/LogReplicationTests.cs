@@ -223,7 +223,7 @@ public class LogReplicationTests
             PrevTerm = new Term(1),
             LastIndex = new LogIndex(7),
             CommitIndex = new LogIndex(7),
-            Urgent = true,
+            RequestsResponse = true,
         };
 
         cluster.Give(append, gap);

@@ -360,7 +360,9 @@ public class SuspectTests
         );
 
         Assert.True(
-            cluster.TakeLast(RaftMessageKind.PreVoteResponse, from: 3, to: 1) is { Rejected: true, Urgent: true }
+            cluster.TakeLast(RaftMessageKind.PreVoteResponse, from: 3, to: 1).Vote
+                is VoteResult.GrantedByRefilling
+                    or VoteResult.GrantedByRefillingWithFloor
         );
     }
 

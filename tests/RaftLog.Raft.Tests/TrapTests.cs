@@ -50,7 +50,7 @@ public class TrapTests
         cluster.Crash(3, loseUnflushed: true);
         cluster[3].AutoPersist = true;
         cluster.Restart(3);
-        cluster.Give(ask(2) with { Urgent = true });
+        cluster.Give(ask(2) with { IsLeadershipTransfer = true });
         Assert.True(cluster.TakeLast(RaftMessageKind.VoteResponse, 3, 2).Rejected);
     }
 

@@ -29,7 +29,7 @@ public class WitnessTests
         Assert.Equal(ProposeResult.ConfigurationChangeRefused, cluster[1].Node.TransferLeadership(new NodeId(3)));
         cluster.Give(cluster.From(1, RaftMessageKind.TimeoutNow, to: 3));
 
-        Assert.True(cluster.TakeLast(RaftMessageKind.AppendEntriesResponse, 3, 1) is { Rejected: true, Urgent: true });
+        Assert.True(cluster.TakeLast(RaftMessageKind.AppendEntriesResponse, 3, 1).IsFollowerRequest);
         Assert.Equal(RaftRole.Follower, cluster[3].Node.Role);
     }
 

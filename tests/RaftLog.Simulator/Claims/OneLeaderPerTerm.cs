@@ -82,13 +82,13 @@ internal sealed class OneGrantPerTerm
         // A rejection with the urgent bit is a refilling voter's grant.
         if (
             message.Kind is not (RaftMessageKind.VoteRequest or RaftMessageKind.VoteResponse)
-            || message is { Rejected: true, Urgent: false }
+            || message.Vote == VoteResult.Rejected
         )
             return;
         var voter = new Member(message.From, message.FromReplica);
         var candidate = message.Kind == RaftMessageKind.VoteRequest ? voter : new Member(message.To, message.ToReplica);
         var key = (group, voter, message.CampaignTerm);
-        var isSuspect = message.Suspect || message.Rejected;
+        var isSuspect = message.Vote != VoteResult.Granted;
         if (isSuspect)
             _suspectGrants.Add((key, candidate));
         if (!isSuspect && _forgotten.Remove(key) && !_termsWithLeader.Contains((group, message.CampaignTerm)))

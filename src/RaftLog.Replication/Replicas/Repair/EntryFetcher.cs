@@ -106,8 +106,8 @@ internal sealed class EntryFetcher(
             && TryAccept(fetch, block, hasAnchor)
         )
             return;
-        fetch.IsTrimmedElsewhere |= message is { Rejected: true, SnapshotDone: true };
-        if (message.Urgent)
+        fetch.IsTrimmedElsewhere |= message is { Rejected: true, IsTrimmed: true };
+        if (message.IsTemporaryRejection)
             fetch.Awaited.Add(fetch.Source);
         RequestFromNext(fetch);
     }

@@ -90,9 +90,9 @@ internal sealed class MissingSegments(
     /// <summary>Handles a repair response. Its chunk is borrowed for the call.</summary>
     internal void OnResponse(in RaftMessage message)
     {
-        // In a repair response, SnapshotDone means that the entry comes from a quarantined log. Ignore such an entry,
+        // A source that has trimmed the entry supplies it from a quarantined log. Ignore such an entry,
         // because a refill does not read quarantined logs.
-        if (_retry is null || message is not { SnapshotDone: false, Chunk: { } chunk } || !AreMissing)
+        if (_retry is null || message is not { IsTrimmed: false, Chunk: { } chunk } || !AreMissing)
             return;
         if (EntryBlock.TryDecode(chunk.Span) is not { } block || block.Entries[0].Entry.Index >= _log.FirstIndex)
             return;

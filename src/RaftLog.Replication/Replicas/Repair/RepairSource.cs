@@ -64,7 +64,7 @@ internal sealed class RepairSource(
         {
             TrimmedEnd = message.Sequence == MissingSegments.Sequence ? logStartOffset : null,
         };
-        return () => Respond(plan, envelope with { SnapshotDone = isTrimmed });
+        return () => Respond(plan, envelope with { IsTrimmed = isTrimmed });
     }
 
     private void Respond(Plan plan, RaftMessage response)
@@ -105,7 +105,8 @@ internal sealed class RepairSource(
         sender.Send(response with { Chunk = block, HintIndex = anchorIndex });
         block.Release();
 
-        void Reject(bool isTemporary) => sender.Send(response with { Rejected = true, Urgent = isTemporary });
+        void Reject(bool isTemporary) =>
+            sender.Send(response with { Rejected = true, IsTemporaryRejection = isTemporary });
     }
 
     private static LogIndex StartOf(EntryLease lease) =>
