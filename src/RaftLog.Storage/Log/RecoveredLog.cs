@@ -32,7 +32,7 @@ public sealed record RecoveredLog
     /// <summary>
     /// True if corruption may have hidden the latest configuration from <see cref="Configurations"/>.
     /// </summary>
-    public bool MayLackConfiguration { get; init; }
+    public bool MayHideConfiguration { get; init; }
 
     /// <summary>A read error that may hide the latest configuration, which a later open may then find.</summary>
     public LogCorruption? UnreadableConfiguration { get; init; }

@@ -13,12 +13,8 @@ namespace RaftLog.Replication.Replicas.Recovery;
 /// record is new and empty. A replica with a record but a missing log is treated as corrupt, never as new.
 /// </summary>
 /// <remarks>
-/// A corrupt log with an intact tail stays in use and is repaired (<see cref="CorruptionRepair"/>). A log that cannot
-/// be used or repaired is quarantined if the other voters form a majority. The replica then restarts with an empty log
-/// and the same term and vote, and is suspect until its leader has refilled it. Without such a majority, the log stays
-/// closed until it is repaired.
-/// An instance opens its replica once. A replica that was reassigned away and returns is refilled from an empty log,
-/// because the journal kept its term, vote and refilling flag.
+/// This class collects the facts and takes the steps. <see cref="RecoveryTable"/> makes every decision. An instance
+/// opens its replica once.
 /// </remarks>
 internal sealed class ReplicaRecovery(
     ReplicaStorage storage,
@@ -32,6 +28,7 @@ internal sealed class ReplicaRecovery(
 )
 {
     private readonly List<LogCorruption> _skippedRanges = [];
+    private readonly RaftConfiguration _initial = RaftConfiguration.Create(voters);
     private JournaledReplica _replica;
     private ReplicaFlags _persistedFlags;
 
@@ -45,61 +42,144 @@ internal sealed class ReplicaRecovery(
         var recovered = OpenLog(CorruptionTolerance.None);
         if (hints.Corruption is { } found)
             recovered.Log.MarkCorrupt(found);
-        var replay = TryRestoreState(recovered);
-        var initial = RaftConfiguration.Create(voters);
-        var policy = new CorruptLogPolicy(
-            initial,
-            hints.Reported,
-            new Member(storage.Directory.NodeId, _replica.ReplicaUuid)
-        );
-
-        // No election relies on a refilling replica's log, so its refill can simply restart. A witness has no records,
-        // but a full replica may need its vote, so its log is kept if the read error may be transient.
-        var isWaitedFor = !IsWitness || recovered.Log.Corruption is { Kind: CorruptionKind.UnreadableEnd };
-        var mustRefill = hints.Corruption is not null || !isWaitedFor || (_replica.Flags & ReplicaFlags.Refilling) != 0;
-        if (!mustRefill && TryOpenDespiteCorruption(recovered, policy) is { } tolerated)
-            (recovered, replay) = (tolerated, TryRestoreState(tolerated));
-
-        // A log written by a later release is valid and is left for that release. Other logs are quarantined only once
-        // another replica leads.
-        var mayBeRefilled =
-            recovered.Log.Corruption is { Kind: not CorruptionKind.UnsupportedFormat }
-            && (mustRefill || policy.MayBeRefilled(recovered));
-        var awaitsLeader = mayBeRefilled && !mustRefill && recovered.HasSegments;
-        var isRefilled = mayBeRefilled && !awaitsLeader;
-        if (isRefilled)
+        var attempt = new Attempt(RecoveryStage.Strict, recovered, TryRestoreState(recovered));
+        var firstCorruption = recovered.Log.Corruption;
+        while (true)
         {
-            recovered = ReplaceWithEmpty(recovered.Log, keepsCopy: !IsWitness);
-            replay = new StateReplay(recovered.Log, state);
+            var self = new Member(storage.Directory.NodeId, _replica.ReplicaUuid);
+            var members = new RecoveredMembers(attempt.Recovered, _initial, hints.Reported, self);
+            var decision = RecoveryTable.Decide(CollectFacts(attempt, members));
+            if (decision.IsFinal)
+                return Finish(decision, attempt, members, isPersisted);
+            attempt = Take(decision.Step, attempt, firstCorruption!); // An intact log needs no step.
+        }
+    }
+
+    private RecoveryFacts CollectFacts(Attempt attempt, RecoveredMembers members) =>
+        new()
+        {
+            Stage = attempt.Stage,
+            Fault = attempt.Log.Corruption switch
+            {
+                null => LogFault.None,
+                { Kind: CorruptionKind.Missing, NextIndex.Value: > 0 } => LogFault.LostTail,
+                { Kind: CorruptionKind.UnreadableEnd } => LogFault.ReadError,
+                { Kind: CorruptionKind.ForeignGroup } => LogFault.ForeignFiles,
+                { Kind: CorruptionKind.UnsupportedFormat } => LogFault.LaterFormat,
+                _ => LogFault.Corrupt,
+            },
+            Membership = members.Latest,
+            Peers = members.Peers,
+            IsWitness = IsWitness,
+            NeedsEveryEntry = !state.MayLackEntries,
+            HasSegments = attempt.Recovered.HasSegments,
+            HasDiscardedTail = attempt.Recovered.HasDiscardedTail,
+            IsStoppedForRefill = hints.Corruption is not null,
+            IsMarkedSuspect = (_replica.Flags & ReplicaFlags.Suspect) != 0,
+            IsMarkedRefilling = (_replica.Flags & ReplicaFlags.Refilling) != 0,
+            AcksFromMemory = (_replica.Flags & ReplicaFlags.MemoryDurability) != 0,
+            HasOtherVoters = members.HasOtherVoters,
+            LacksReportedVoter = members.LacksReportedVoter,
+        };
+
+    /// <param name="step">A step that does not end the recovery.</param>
+    /// <param name="attempt">The log so far.</param>
+    /// <param name="corruption">The corruption that the first attempt has found.</param>
+    private Attempt Take(RecoveryStep step, Attempt attempt, LogCorruption corruption)
+    {
+        var recovered = attempt.Recovered;
+        switch (step)
+        {
+            case RecoveryStep.SkipRanges:
+                attempt.Log.Close();
+                return Reopen(RecoveryStage.RangesSkipped, CorruptionTolerance.KeepTail, corruption);
+            case RecoveryStep.DiscardTail:
+                // The checkpoint is the only evidence of the lost tail, so the suspect flag must be durable first.
+                PersistSuspectFlag();
+                storage.ForgetCheckpoint(key);
+                return Reopen(RecoveryStage.TailGivenUp, CorruptionTolerance.DiscardTail, corruption);
+            case RecoveryStep.ContinueAfterLostTail:
+                // A repair restores the tail only up to the checkpoint. Later entries may have been acknowledged.
+                if (!state.MayLackEntries)
+                    PersistSuspectFlag();
+                return Reopen(RecoveryStage.TailGivenUp, CorruptionTolerance.ContinueAfterLostTail, corruption);
+            case RecoveryStep.Replay:
+                _skippedRanges.AddRange(recovered.SkippedRanges);
+                return new(RecoveryStage.Settled, recovered, TryRestoreState(recovered));
+            case RecoveryStep.CloseForRepair:
+                // Repair the range that keeps the log closed first. Other corruption may need a leader.
+                var hiding = recovered.SkippedRanges.FirstOrDefault(static range => range.MayHideConfiguration);
+                attempt.Log.Repairer.CloseLog(state.MayLackEntries ? hiding ?? corruption : corruption);
+                return attempt with { Stage = RecoveryStage.Settled };
+            case RecoveryStep.CloseForReadError:
+                attempt.Log.Repairer.CloseLog(recovered.UnreadableConfiguration!); // The step implies one.
+                return attempt with { Stage = RecoveryStage.Settled };
+            case RecoveryStep.Refill:
+                _skippedRanges.Clear();
+                var empty = ReplaceWithEmpty(attempt.Log, keepsCopy: !IsWitness);
+                return new(RecoveryStage.Emptied, empty, new StateReplay(empty.Log, state));
+            default:
+                throw new ArgumentOutOfRangeException(nameof(step));
+        }
+    }
+
+    private Attempt Reopen(RecoveryStage stage, CorruptionTolerance tolerance, LogCorruption corruption)
+    {
+        var recovered = OpenLog(tolerance);
+        if (recovered.HasDiscardedTail)
+            Log.EndLost(logger, Name, corruption.ToString());
+        if (recovered.Log.Corruption is not null)
+            recovered.Log.Discard();
+        return new(stage, recovered, new StateReplay(recovered.Log, state));
+    }
+
+    /// <exception cref="StorageFailedException">The decision is to retry.</exception>
+    private RecoveredReplica Finish(
+        RecoveryDecision decision,
+        Attempt attempt,
+        RecoveredMembers members,
+        bool isPersisted
+    )
+    {
+        var (log, corruption) = (attempt.Log, attempt.Log.Corruption);
+        if (decision.Step == RecoveryStep.Retry)
+        {
+            log.Close();
+            throw new StorageFailedException(corruption!.Path, corruption.Problem); // Only an unusable log is retried.
         }
 
-        // The read error may be transient, so fail and allow a retry.
-        if (recovered.Log.Corruption is { Kind: CorruptionKind.UnreadableEnd } unread && !awaitsLeader)
+        if (IsLogAheadOfJournal(log))
+            (_replica, isPersisted) = (_replica with { Term = log.LastTerm, Vote = NodeId.None }, false);
+        if (corruption is not null)
+            Log.ReplicaDamaged(logger, Name, corruption.ToString());
+        var restored = new RestoredState
         {
-            recovered.Log.Close();
-            throw new StorageFailedException(unread.Path, unread.Problem);
-        }
-
-        if (IsLogAheadOfJournal(recovered.Log))
-            (_replica, isPersisted) = (_replica with { Term = recovered.Log.LastTerm, Vote = NodeId.None }, false);
-        if (recovered.Log.Corruption is { } remaining)
-            Log.ReplicaDamaged(logger, Name, remaining.ToString());
-        var isCorrupt = recovered.Log.Corruption is not null;
-        return new RecoveredReplica(
-            recovered.Log,
-            Restore(recovered, isCorrupt, isRefilled),
-            _persistedFlags,
-            isCorrupt
-        )
+            HardState = new HardState(_replica.Term, _replica.Vote, _replica.ReplicaUuid),
+            Configuration = members.AtLogStart,
+            LaterConfigurations = members.Later,
+            AckableIndex = log.LastIndex,
+            CommitIndex = log.FirstIndex - 1,
+            IsSuspect = decision.IsSuspect,
+            IsRefilling = decision.IsRefilling,
+            MissedConfiguration = decision.HasMissedConfiguration
+                ? hints.Reported?.Index ?? new LogIndex(long.MaxValue)
+                : null,
+            ElectionFloor = hints.ElectionFloor,
+        };
+        return new RecoveredReplica(log, restored, _persistedFlags, IsCorrupt: corruption is not null)
         {
-            Initial = initial,
-
+            Initial = _initial,
             IsPersisted = isPersisted,
-            Replay = replay,
-            SkippedRanges = isRefilled ? [] : _skippedRanges,
-            MayLackConfiguration = recovered.MayLackConfiguration && recovered.HasDiscardedTail,
-            AwaitsLeader = awaitsLeader,
-            AwaitsRepair = policy.MayBeRepaired(recovered),
+            Replay = attempt.Replay,
+            SkippedRanges = _skippedRanges,
+            MayLackConfiguration = attempt.Recovered is { MayHideConfiguration: true, HasDiscardedTail: true },
+            AwaitsLeader = decision.Step == RecoveryStep.AwaitLeader,
+            AwaitsRepair =
+                corruption is not null
+                && attempt.Recovered.HasSegments
+                && log.Repairer.IsAvailable
+                && RangeRepair.Handles(corruption)
+                && members.Peers >= KnownPeers.Copies,
             Hints = hints,
         };
     }
@@ -148,19 +228,6 @@ internal sealed class ReplicaRecovery(
 
     private RecoveredLog OpenLog(CorruptionTolerance tolerance)
     {
-        if (tolerance == CorruptionTolerance.DiscardTail)
-        {
-            // Persist the suspect flag before dropping the checkpoint, which is the only evidence of the log's lost
-            // tail.
-            PersistSuspectFlag();
-            storage.ForgetCheckpoint(key);
-        }
-        else if (tolerance == CorruptionTolerance.ContinueAfterLostTail && !state.MayLackEntries)
-        {
-            // The repair restores the tail only up to the checkpoint. Later entries may have been acknowledged.
-            PersistSuspectFlag();
-        }
-
         var log = PartitionLog.Open(
             storage.Directory.Disk,
             directory,
@@ -187,28 +254,6 @@ internal sealed class ReplicaRecovery(
         PersistSuspectFlag();
         _replica = _replica with { Flags = _replica.Flags | ReplicaFlags.Suspect };
         _persistedFlags |= ReplicaFlags.Suspect;
-    }
-
-    /// <summary>
-    /// Closes a corrupt log, and opens it again as the policy decides. Null if there is nothing to try.
-    /// </summary>
-    private RecoveredLog? TryOpenDespiteCorruption(RecoveredLog recovered, CorruptLogPolicy policy)
-    {
-        if (
-            !recovered.HasSegments
-            || recovered.Log.Corruption
-                is not { Kind: not (CorruptionKind.UnsupportedFormat or CorruptionKind.ForeignGroup) } openFailure
-        )
-            return null;
-        recovered.Log.Close();
-        recovered = state.MayLackEntries
-            ? policy.Open(OpenLog, openFailure)
-            : policy.CloseForRepair(OpenLog, openFailure);
-        if (recovered.HasDiscardedTail)
-            Log.EndLost(logger, Name, openFailure.ToString());
-        if (recovered.Log.Corruption is null)
-            _skippedRanges.AddRange(recovered.SkippedRanges);
-        return recovered;
     }
 
     /// <summary>Moves a corrupt log away, and opens an empty log that the leader refills.</summary>
@@ -324,89 +369,9 @@ internal sealed class ReplicaRecovery(
         return replay;
     }
 
-    private RestoredState Restore(RecoveredLog recovered, bool isCorrupt, bool isRefilled)
+    /// <summary>The log as it was last opened, and the replay that has restored or will restore the state.</summary>
+    private sealed record Attempt(RecoveryStage Stage, RecoveredLog Recovered, StateReplay Replay)
     {
-        var log = recovered.Log;
-        var boundary = log.FirstIndex - 1;
-        var (atBoundary, later) = Configurations(recovered, boundary);
-        var current = later.Count > 0 ? later[^1].Configuration : atBoundary;
-        var missed = MissedConfiguration(_replica.Flags, recovered, current);
-        return new RestoredState
-        {
-            HardState = new HardState(_replica.Term, _replica.Vote, _replica.ReplicaUuid),
-            Configuration = atBoundary,
-            LaterConfigurations = later,
-            AckableIndex = log.LastIndex,
-            CommitIndex = boundary,
-            IsSuspect = isCorrupt || isRefilled || missed is not null || IsSuspect(_replica.Flags, recovered, current),
-            IsRefilling = isRefilled || (_replica.Flags & ReplicaFlags.Refilling) != 0,
-            MissedConfiguration = missed,
-            ElectionFloor = hints.ElectionFloor,
-        };
+        internal PartitionLog Log => Recovered.Log;
     }
-
-    /// <summary>
-    /// True if the replica starts as a suspect. A sole voter has no peer to compare its log with, so it ignores the
-    /// suspect flag. The exception is <c>quorum-memory</c> durability, where the flag is kept so that the possible data
-    /// loss is logged at the next election.
-    /// </summary>
-    private bool IsSuspect(ReplicaFlags flags, RecoveredLog recovered, RaftConfiguration current) =>
-        recovered.HasDiscardedTail
-        || (
-            (flags & ReplicaFlags.Suspect) != 0
-            && (
-                IsWitness
-                || current.HasOthersThan(storage.Directory.NodeId)
-                || (flags & ReplicaFlags.MemoryDurability) != 0
-            )
-        );
-
-    /// <summary>
-    /// Returns the index of a reported voter addition that a suspect's log lacks, or null. Such a replica could
-    /// otherwise help former members elect a leader without the votes of the members that replaced them.
-    /// </summary>
-    private LogIndex? MissedConfiguration(ReplicaFlags flags, RecoveredLog recovered, RaftConfiguration current)
-    {
-        if (IsWitness || ((flags & ReplicaFlags.Suspect) == 0 && !recovered.HasDiscardedTail))
-            return null;
-        return
-            hints.Reported?.NotBefore(recovered) is { } members && members.Voters.Any(voter => !current.IsVoter(voter))
-            ? hints.Reported.Index ?? new LogIndex(long.MaxValue)
-            : null;
-    }
-
-    private (
-        RaftConfiguration AtBoundary,
-        List<(LogIndex Index, RaftConfiguration Configuration)> Later
-    ) Configurations(RecoveredLog recovered, LogIndex boundary)
-    {
-        var atBoundary = RaftConfiguration.Create(voters);
-        var later = new List<(LogIndex Index, RaftConfiguration Configuration)>();
-        foreach (var entry in WithHiddenConfiguration(recovered))
-        {
-            if (!RaftConfiguration.TryRead(entry.Bytes.Span, out var configuration) || configuration is null)
-                throw new InvalidDataException(
-                    $"The configuration at index {entry.Index} cannot be read by this version of RaftLog."
-                );
-            if (entry.Index <= boundary)
-                atBoundary = configuration;
-            // A corrupt log is closed and exposes no entries, so its later configurations are skipped.
-            else if (recovered.Log.Corruption is null)
-                later.Add((entry.Index, configuration));
-        }
-
-        return (atBoundary, later);
-    }
-
-    /// <summary>
-    /// Returns the log's configurations, and then the reported one if corruption hides its entry. A sole voter uses
-    /// such a log, and would otherwise forget its learners.
-    /// </summary>
-    private IEnumerable<ConfigurationEntry> WithHiddenConfiguration(RecoveredLog recovered) =>
-        recovered is { MayLackConfiguration: true, HasDiscardedTail: false, Log.Corruption: null }
-        && hints.Reported is { Index: { } index } reported
-        && index <= recovered.Log.LastIndex
-        && recovered.Configurations.All(entry => entry.Index < index)
-            ? recovered.Configurations.Append(new ConfigurationEntry(index, reported.Configuration.ToBytes()))
-            : recovered.Configurations;
 }

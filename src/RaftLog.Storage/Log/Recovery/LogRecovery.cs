@@ -99,7 +99,7 @@ internal sealed class LogRecovery(
             Corruption = Corruption,
             SkippedRanges = _skippedRanges,
             HasDiscardedTail = _last?.HasDiscardedTail ?? false,
-            MayLackConfiguration = hasUnreadableEnd || _terms.MayLackConfiguration(_skippedRanges),
+            MayHideConfiguration = hasUnreadableEnd || _terms.MayHideConfiguration(_skippedRanges),
             UnreadableConfiguration = _terms.UnreadableConfiguration(_skippedRanges),
             Configurations =
                 Corruption is null || hasUnreadableEnd || tolerance != CorruptionTolerance.None ? Configurations : [],

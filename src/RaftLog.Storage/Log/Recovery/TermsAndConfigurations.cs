@@ -103,7 +103,7 @@ internal sealed class TermsAndConfigurations(SegmentFiles files, CorruptionToler
     public void TrimTo(Segment first) => Epochs = Epochs.TrimmedTo(first.FirstIndex - 1);
 
     /// <summary>True if corruption or a read error may hide the latest configuration.</summary>
-    public bool MayLackConfiguration(List<LogCorruption> skippedRanges) =>
+    public bool MayHideConfiguration(List<LogCorruption> skippedRanges) =>
         HasNoConfigurationFrom(_lostSnapshotEnd) || RangesHidingConfiguration(skippedRanges).Any();
 
     /// <summary>Returns the read error that may hide the latest configuration, or null.</summary>

@@ -9,7 +9,7 @@ namespace RaftLog.Storage.Tests.Log;
 /// <summary>
 /// A corrupt log that stays in use: intact batches are served, and only reads of corrupt batches fail.
 /// </summary>
-public class CorruptLogPolicyTests
+public class CorruptionToleranceTests
 {
     private const int Batches = 14;
     private const string FirstSegment = LogHarness.Directory + "/00000000000000000001.log";

@@ -1,0 +1,89 @@
+using RaftLog.Primitives;
+using RaftLog.Raft;
+using RaftLog.Replication.Replicas.Repair;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Replication.Replicas.Recovery;
+
+/// <summary>A group's membership, as far as a recovered log and a report show it.</summary>
+internal sealed class RecoveredMembers
+{
+    private readonly RecoveredLog _log;
+    private readonly Member _self;
+    private readonly RaftConfiguration? _logged;
+    private readonly RaftConfiguration? _reported;
+    private readonly RaftConfiguration _initial;
+
+    /// <param name="log">The log.</param>
+    /// <param name="initial">The members that the group was created with.</param>
+    /// <param name="report">The membership from another source; null if there is none.</param>
+    /// <param name="self">The replica.</param>
+    /// <exception cref="InvalidDataException">A configuration has an unknown format.</exception>
+    internal RecoveredMembers(RecoveredLog log, RaftConfiguration initial, ReportedMembers? report, Member self)
+    {
+        (_log, _self, _initial, _reported) = (log, self, initial, report?.NotBefore(log));
+        List<(LogIndex Index, RaftConfiguration Configuration)> changes = [.. log.Configurations.Select(Parse)];
+        _logged = changes is [.., var last] ? last.Configuration : null;
+
+        // A sole voter uses a log whose corruption hides the reported change, and would otherwise forget its learners.
+        if (
+            log is { MayHideConfiguration: true, HasDiscardedTail: false, Log.Corruption: null }
+            && report is { Index: { } index }
+            && index <= log.Log.LastIndex
+            && changes.TrueForAll(change => change.Index < index)
+        )
+            changes.Add((index, report.Configuration));
+        var first = log.Log.FirstIndex;
+        AtLogStart = changes.FindLast(change => change.Index < first).Configuration ?? initial;
+
+        // A closed log exposes no entries.
+        Later = log.Log.Corruption is null ? changes.FindAll(change => change.Index >= first) : [];
+    }
+
+    /// <summary>See <see cref="RestoredState.Configuration"/>.</summary>
+    internal RaftConfiguration AtLogStart { get; }
+
+    /// <summary>See <see cref="RestoredState.LaterConfigurations"/>.</summary>
+    internal List<(LogIndex Index, RaftConfiguration Configuration)> Later { get; }
+
+    internal bool HasOtherVoters => Current.HasOthersThan(_self.Node);
+
+    internal bool LacksReportedVoter => _reported?.Voters.All(Current.IsVoter) == false;
+
+    internal LatestMembership Latest =>
+        _log.UnreadableConfiguration is not null ? LatestMembership.Unreadable
+        : _log.MayHideConfiguration ? LatestMembership.Corrupt
+        : LatestMembership.Readable;
+
+    internal KnownPeers Peers =>
+        CanOthersRefill ? KnownPeers.Sufficient
+        : InEither(members => RedundancyCheck.HasOtherCopies(members, _self)) ? KnownPeers.Copies
+        : InEither(members => members.HasOthersThan(_self.Node) || members.Learners.Count > 0)
+            ? KnownPeers.WithoutCopies
+        : KnownPeers.None;
+
+    private RaftConfiguration Current => Later is [.., var last] ? last.Configuration : AtLogStart;
+
+    /// <summary>A log without segments has nothing to lose, so any other copy suffices.</summary>
+    private bool CanOthersRefill
+    {
+        get
+        {
+            var members = (_log.MayHideConfiguration ? _reported ?? _logged : _logged ?? _reported) ?? _initial;
+            return _log.HasSegments
+                ? RedundancyCheck.OthersFormMajority(members, _self)
+                : RedundancyCheck.HasOtherCopies(members, _self);
+        }
+    }
+
+    /// <summary>Tests both the log's membership and the reported one, because either may be stale.</summary>
+    private bool InEither(Func<RaftConfiguration, bool> predicate) =>
+        predicate(_logged ?? _initial) || (_reported is not null && predicate(_reported));
+
+    private static (LogIndex, RaftConfiguration) Parse(ConfigurationEntry entry) =>
+        RaftConfiguration.TryRead(entry.Bytes.Span, out var configuration) && configuration is not null
+            ? (entry.Index, configuration)
+            : throw new InvalidDataException(
+                $"The configuration at index {entry.Index} cannot be read by this version of RaftLog."
+            );
+}
