@@ -266,6 +266,7 @@ public sealed class ReplicationHost : IDisposable
     /// <param name="electionFloor">
     /// The reporting leader's epoch and that index; see <see cref="RestoredState.ElectionFloor"/>.
     /// </param>
+    /// <param name="isReportCurrent">False if a leader may have reported a later membership.</param>
     public Partition OpenPartition(
         RaftGroupId id,
         TopicPartition name,
@@ -273,7 +274,8 @@ public sealed class ReplicationHost : IDisposable
         PartitionSettings settings,
         RaftConfiguration? reported = null,
         LogIndex? reportedIndex = null,
-        LogPosition? electionFloor = null
+        LogPosition? electionFloor = null,
+        bool isReportCurrent = true
     )
     {
         ArgumentNullException.ThrowIfNull(settings);
@@ -281,7 +283,8 @@ public sealed class ReplicationHost : IDisposable
             new(id, name, settings),
             voters,
             ReportedMembers.Of(reported, reportedIndex),
-            electionFloor
+            electionFloor,
+            isReportCurrent ? MembershipSource.CurrentMetadata : MembershipSource.StaleMetadata
         );
     }
 

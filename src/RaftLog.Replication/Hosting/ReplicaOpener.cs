@@ -28,14 +28,15 @@ internal sealed class ReplicaOpener(
         PublishedPartition published,
         IReadOnlyList<Member> voters,
         ReportedMembers? reported,
-        LogPosition? electionFloor
+        LogPosition? electionFloor,
+        MembershipSource source
     )
     {
         var marker = rollback.Latest;
         var (partition, recovered) = Recover(
             published,
             voters,
-            new(reported, electionFloor, rollback.MayHaveLostReplicas)
+            new(reported, electionFloor, rollback.MayHaveLostReplicas) { Source = source }
         );
         Invariant.Check(registry.FindPartition(published.Id) is null);
         registry.Set(partition);
@@ -104,7 +105,10 @@ internal sealed class ReplicaOpener(
                 false,
                 failed,
                 corruption
-            );
+            )
+            {
+                Source = stopped.Closed.KnownMembersSource,
+            };
             var (fresh, _) = Recover(new PublishedPartition(id, old.Name, old.Settings), old.InitialVoters, hints);
             fresh.Inherit(old);
             registry.Set(fresh);

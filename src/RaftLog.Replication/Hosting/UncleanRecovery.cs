@@ -62,7 +62,11 @@ public sealed class UncleanRecovery
     private ReplicaDescription? DescribeCopy(RaftGroupId id, TopicPartition name, Term survivedIn)
     {
         if (_registry.FindPartition(id) is { } open)
-            return open.Replica.DescribeAsync().GetAwaiter().GetResult();
+        {
+            var found = open.Replica.DescribeAsync().GetAwaiter().GetResult();
+            return open.Replica.Closed.IsElectable ? found with { IsCorrupt = false, IsClosed = true } : found;
+        }
+
         using (_registry.ReplaceLock.EnterScope())
         {
             if (!_storage.Journal.TryGet(id, out var replica) || ReplicaStorage.IsEmptied(replica))
@@ -73,7 +77,7 @@ public sealed class UncleanRecovery
             if (replica.Term >= survivedIn)
                 return new ReplicaDescription(self) { IsCorrupt = true, Term = replica.Term };
             var log = OpenLog(id, name, checkpoint: null);
-            log.Close();
+            log.Discard();
             return new ReplicaDescription(self)
             {
                 IsClosed = true,
@@ -215,6 +219,19 @@ public sealed class UncleanRecovery
         }
     }
 
-    private PartitionLog OpenLog(RaftGroupId id, TopicPartition name, LogCheckpoint? checkpoint) =>
-        _storage.OpenLog(id, ReplicaFolders.Of(name, id), new LogOptions(), checkpoint).Log;
+    /// <summary>
+    /// Skips corrupt ranges, as a running replica does. A membership that they hide does not matter, because the
+    /// election replaces it.
+    /// </summary>
+    private PartitionLog OpenLog(RaftGroupId id, TopicPartition name, LogCheckpoint? checkpoint)
+    {
+        var log = Open(CorruptionTolerance.None);
+        if (log.Corruption is null)
+            return log;
+        log.Close();
+        return Open(CorruptionTolerance.KeepTail);
+
+        PartitionLog Open(CorruptionTolerance tolerance) =>
+            _storage.OpenLog(id, ReplicaFolders.Of(name, id), new LogOptions(), checkpoint, tolerance).Log;
+    }
 }

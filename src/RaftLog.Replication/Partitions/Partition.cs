@@ -395,6 +395,7 @@ public sealed class Partition : IReplicaListener
     {
         _reassignment.Inherit(earlier._reassignment);
         Published.ReassignmentReplicaCount = earlier.Published.ReassignmentReplicaCount;
+        Published.ReportedConfigurationIndex = earlier.Published.ReportedConfigurationIndex;
         _newestLeader = earlier._newestLeader;
         Published.Publish(CurrentStatus());
         PreferLeader(earlier.Replica.Handover.Preferred);

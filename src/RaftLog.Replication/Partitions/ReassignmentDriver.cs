@@ -34,6 +34,14 @@ internal sealed class ReassignmentDriver(
     internal bool NeedsTicks => _target is not null;
 
     /// <summary>
+    /// A sole voter promotes learners only once the metadata lists them. If corruption later hides the promotion,
+    /// recovery then still knows that other voters may exist (ADR 0043).
+    /// </summary>
+    private bool MayPromote =>
+        node.Configuration.HasOthersThan(node.SelfId)
+        || partition.ReportedConfigurationIndex >= node.ConfigurationIndex;
+
+    /// <summary>
     /// Sets the target voters; null keeps the current voters. A stopped replica keeps them for its reopened instance.
     /// </summary>
     internal void SetTarget(ImmutableArray<Member>? target)
@@ -80,7 +88,7 @@ internal sealed class ReassignmentDriver(
             node.Configuration,
             _target,
             node.Self(),
-            IsCaughtUp,
+            member => MayPromote && IsCaughtUp(member),
             IsHealthy,
             IsUnavailable,
             partition.ReassignmentReplicaCount

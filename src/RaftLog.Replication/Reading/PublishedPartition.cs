@@ -10,6 +10,7 @@ public sealed class PublishedPartition
     private PartitionSettings _settings;
     private long _compactionHorizon;
     private int _reassignmentReplicaCount;
+    private long _reportedConfigurationIndex = long.MaxValue;
 
     // A sequence lock: the one writer makes the version odd, writes the status, and makes the version even again.
     private PartitionStatus _status;
@@ -39,6 +40,15 @@ public sealed class PublishedPartition
     {
         get => Volatile.Read(ref _reassignmentReplicaCount);
         set => Volatile.Write(ref _reassignmentReplicaCount, value);
+    }
+
+    /// <summary>
+    /// The index of the configuration that this broker's metadata lists; the maximum without metadata.
+    /// </summary>
+    public LogIndex ReportedConfigurationIndex
+    {
+        get => new(Volatile.Read(ref _reportedConfigurationIndex));
+        set => Volatile.Write(ref _reportedConfigurationIndex, value.Value);
     }
 
     /// <summary>

@@ -22,8 +22,11 @@ internal sealed record RecoveredReplica(PartitionLog Log, RestoredState Restored
     /// <summary>The corrupt ranges that recovery skipped; the log is used despite them.</summary>
     internal IReadOnlyList<LogCorruption> SkippedRanges { get; init; } = [];
 
-    /// <summary>True if the log is in use although its corruption may hide the current members.</summary>
-    internal bool MayLackConfiguration { get; init; }
+    /// <summary>
+    /// True if the log is closed only because it may hide a membership change. An unclean election replaces the
+    /// membership, and so may choose this log.
+    /// </summary>
+    internal bool IsElectable { get; init; }
 
     /// <summary>True for a corrupt log that is left untouched until another replica leads and can refill it.</summary>
     internal bool AwaitsLeader { get; init; }

@@ -25,4 +25,8 @@ internal sealed record RecoveryHints(
     bool MarksNewAsSuspect,
     PartitionLog? Failed = null,
     LogCorruption? Corruption = null
-);
+)
+{
+    /// <summary>The origin of <see cref="Reported"/>, also if there is no report.</summary>
+    internal MembershipSource Source { get; init; }
+}

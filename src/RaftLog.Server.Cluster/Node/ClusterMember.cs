@@ -169,7 +169,8 @@ internal sealed class ClusterMember : IAsyncDisposable
         // stale replica become leader.
         _applier.Start(
             awaitsController: !_node.IsStandalone
-                && (_node.Host.Rollback.MayHaveLostReplicas || _group.Status.IsSuspect)
+                && (_node.Host.Rollback.MayHaveLostReplicas || _group.Status.IsSuspect),
+            _node.IsStandalone
         );
         _periodicTasks?.Start(_stopping.Token);
         _node.Recovery.Compared += CheckControllerLink;

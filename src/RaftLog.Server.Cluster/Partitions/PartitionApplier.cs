@@ -46,6 +46,9 @@ internal sealed class PartitionApplier
     private bool _isSwept;
     private bool _awaitsController;
 
+    /// <summary>True once the applied image has every change that was committed before this broker started.</summary>
+    private bool _isMetadataCurrent;
+
     internal PartitionApplier(
         ReplicationHost host,
         ConfigLookup configs,
@@ -89,9 +92,10 @@ internal sealed class PartitionApplier
     /// second leader. No partition is then opened until the metadata reaches the index given to
     /// <see cref="SetRegistrationIndex"/>.
     /// </param>
-    internal void Start(bool awaitsController)
+    /// <param name="isStandalone">True if no other broker can have newer metadata.</param>
+    internal void Start(bool awaitsController, bool isStandalone = false)
     {
-        _awaitsController = awaitsController;
+        (_awaitsController, _isMetadataCurrent) = (awaitsController, isStandalone);
         _host.PartitionsDeleted += Wake;
         Unopened.Due += Wake;
         Restoring?.Finished += Wake;
@@ -185,6 +189,7 @@ internal sealed class PartitionApplier
                 _isStopped = !isMore;
             }
 
+            _isMetadataCurrent |= (newest?.Index ?? AppliedIndex).Value >= Volatile.Read(ref _sweepFrom);
             if (newest is { } next)
                 ApplyOrHold(next.Image, next.Index);
             if (isMore)
@@ -199,9 +204,8 @@ internal sealed class PartitionApplier
 
     private void ApplyOrHold(MetadataImage image, LogIndex index)
     {
-        if (!_awaitsController || index.Value >= Volatile.Read(ref _sweepFrom))
+        if (!_awaitsController || _isMetadataCurrent)
         {
-            _awaitsController = false;
             Apply(image, index);
             return;
         }
@@ -529,7 +533,8 @@ internal sealed class PartitionApplier
                 }
                 : null,
             partition.State.ConfigurationIndex,
-            ElectionForecast.FloorOf(partition.State)
+            ElectionForecast.FloorOf(partition.State),
+            _isMetadataCurrent
         );
 
         // A sole voter serves produce requests before the other partitions are open and get their placements.

@@ -25,6 +25,7 @@ internal sealed class PlacementApplier(ReplicationHost host)
         }
 
         open.Published.ReassignmentReplicaCount = partition.ReassignmentReplicaCount;
+        open.Published.ReportedConfigurationIndex = partition.State.ConfigurationIndex;
         var wanted = new Placement(partition.Target, partition.Wanted[0].Node);
         if (_applied.TryGetValue(group, out var applied) && applied.IsSameAs(wanted))
             return;

@@ -59,6 +59,8 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
     /// <summary>The index of the reported configuration entry; null if unknown.</summary>
     internal LogIndex? ReportedIndex { get; set; }
 
+    internal bool IsReportCurrent { get; set; } = true;
+
     /// <summary>How far this machine's wall clock is ahead of the others'.</summary>
     internal TimeSpan ClockOffset { get; set; }
 
@@ -196,7 +198,8 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
             voters,
             settings,
             Reported,
-            ReportedIndex
+            ReportedIndex,
+            isReportCurrent: IsReportCurrent
         );
 
     private void OpenWitnessNow(int partition, IReadOnlyList<Member> voters) =>

@@ -25,9 +25,9 @@ internal sealed class RecoveredMembers
         List<(LogIndex Index, RaftConfiguration Configuration)> changes = [.. log.Configurations.Select(Parse)];
         _logged = changes is [.., var last] ? last.Configuration : null;
 
-        // A sole voter uses a log whose corruption hides the reported change, and would otherwise forget its learners.
+        // The table uses a log whose corruption hides a change only if the report replaces that change.
         if (
-            log is { MayHideConfiguration: true, HasDiscardedTail: false, Log.Corruption: null }
+            log is { MayHideConfiguration: true, Log.Corruption: null }
             && report is { Index: { } index }
             && index <= log.Log.LastIndex
             && changes.TrueForAll(change => change.Index < index)
@@ -55,12 +55,15 @@ internal sealed class RecoveredMembers
         : _log.MayHideConfiguration ? LatestMembership.Corrupt
         : LatestMembership.Readable;
 
+    /// <summary>Either source may be stale, so another copy counts if one of them lists it.</summary>
     internal KnownPeers Peers =>
         CanOthersRefill ? KnownPeers.Sufficient
-        : InEither(members => RedundancyCheck.HasOtherCopies(members, _self)) ? KnownPeers.Copies
-        : InEither(members => members.HasOthersThan(_self.Node) || members.Learners.Count > 0)
-            ? KnownPeers.WithoutCopies
+        : HasOtherCopies(_logged ?? _initial) || HasOtherCopies(Newest) ? KnownPeers.Copies
+        : Newest.HasOthersThan(_self.Node) || Newest.Learners.Count > 0 ? KnownPeers.WithoutCopies
         : KnownPeers.None;
+
+    /// <summary>A report is known only if the log has no later configuration.</summary>
+    private RaftConfiguration Newest => _reported ?? _logged ?? _initial;
 
     private RaftConfiguration Current => Later is [.., var last] ? last.Configuration : AtLogStart;
 
@@ -69,16 +72,12 @@ internal sealed class RecoveredMembers
     {
         get
         {
-            var members = (_log.MayHideConfiguration ? _reported ?? _logged : _logged ?? _reported) ?? _initial;
-            return _log.HasSegments
-                ? RedundancyCheck.OthersFormMajority(members, _self)
-                : RedundancyCheck.HasOtherCopies(members, _self);
+            var members = _log.MayHideConfiguration ? Newest : _logged ?? Newest;
+            return _log.HasSegments ? RedundancyCheck.OthersFormMajority(members, _self) : HasOtherCopies(members);
         }
     }
 
-    /// <summary>Tests both the log's membership and the reported one, because either may be stale.</summary>
-    private bool InEither(Func<RaftConfiguration, bool> predicate) =>
-        predicate(_logged ?? _initial) || (_reported is not null && predicate(_reported));
+    private bool HasOtherCopies(RaftConfiguration members) => RedundancyCheck.HasOtherCopies(members, _self);
 
     private static (LogIndex, RaftConfiguration) Parse(ConfigurationEntry entry) =>
         RaftConfiguration.TryRead(entry.Bytes.Span, out var configuration) && configuration is not null

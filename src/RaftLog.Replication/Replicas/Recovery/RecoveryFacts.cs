@@ -11,6 +11,8 @@ internal readonly record struct RecoveryFacts
 
     internal KnownPeers Peers { get; init; }
 
+    internal MembershipSource Source { get; init; }
+
     internal bool IsWitness { get; init; }
 
     /// <summary>True for a state machine that cannot be rebuilt if an entry is missing, such as the metadata.</summary>

@@ -33,6 +33,9 @@ internal enum RecoveryStep
     /// <summary>Keeps the log closed until it is repaired.</summary>
     StayClosed,
 
-    /// <summary>Fails, so that the caller opens the replica again later.</summary>
+    /// <summary>Fails, so that the caller opens the replica again when the read error may have passed.</summary>
     Retry,
+
+    /// <summary>Fails, so that the caller opens the replica again with current metadata.</summary>
+    AwaitMetadata,
 }

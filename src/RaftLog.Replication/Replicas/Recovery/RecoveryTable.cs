@@ -33,27 +33,31 @@ internal static class RecoveryTable
         {
             { Stage: Strict or Settled or Emptied } => Use, // 1
             { NeedsEveryEntry: true } => CloseForRepair, // 2
-            { Membership: LatestMembership.Unreadable, Peers: KnownPeers.WithoutCopies } => CloseForReadError, // 3
-            { Membership: not LatestMembership.Readable, Peers: >= KnownPeers.Copies, HasDiscardedTail: false } =>
-                CloseForRepair, // 4
-            _ => Replay, // 5
+            { Membership: LatestMembership.Readable } => Replay, // 3
+            { Peers: >= KnownPeers.Copies } => CloseForRepair, // 4
+            { Peers: KnownPeers.WithoutCopies, Membership: LatestMembership.Unreadable } => CloseForReadError, // 5
+            { Source: MembershipSource.RunningReplica } => Replay, // 6
+            { Peers: KnownPeers.WithoutCopies } => CloseForRepair, // 7
+            { Source: MembershipSource.StaleMetadata } => AwaitMetadata, // 8
+            _ => Replay, // 9
         };
 
     private static RecoveryStep StepWithUnusableLog(in RecoveryFacts facts) =>
         facts switch
         {
-            { Fault: LogFault.LaterFormat } => StayClosed, // 6
-            { Stage: Strict } and ({ IsStoppedForRefill: true } or { IsMarkedRefilling: true }) => Refill, // 7
-            { Stage: Strict, IsWitness: true, Fault: not LogFault.ReadError } => Refill, // 8
-            { Stage: Strict, HasSegments: true, Fault: not LogFault.ForeignFiles } => SkipRanges, // 9
+            { Fault: LogFault.LaterFormat } => StayClosed, // 10
+            { Stage: Strict } and ({ IsStoppedForRefill: true } or { IsMarkedRefilling: true }) => Refill, // 11
+            { Stage: Strict, IsWitness: true, Fault: not LogFault.ReadError } => Refill, // 12
+            { Stage: Strict, HasSegments: true, Fault: not LogFault.ForeignFiles } => SkipRanges, // 13
             { Stage: RangesSkipped, NeedsEveryEntry: false, Fault: not LogFault.ReadError } => facts.Peers
             >= KnownPeers.Copies
                 ? DiscardTail
-                : ContinueAfterLostTail, // 10
-            { Stage: RangesSkipped, Fault: LogFault.LostTail, Peers: >= KnownPeers.Copies } => ContinueAfterLostTail, // 11
-            { Stage: not Emptied, Peers: KnownPeers.Sufficient, HasSegments: false } => Refill, // 12
-            { Peers: KnownPeers.Sufficient } => AwaitLeader, // 13
-            { Fault: LogFault.ReadError } => Retry, // 14
-            _ => StayClosed, // 15
+                : ContinueAfterLostTail, // 14
+            { Stage: RangesSkipped, Fault: LogFault.LostTail, Peers: >= KnownPeers.Copies } => ContinueAfterLostTail, // 15
+            { Stage: not Emptied, Peers: KnownPeers.Sufficient, HasSegments: false } => Refill, // 16
+            { Peers: KnownPeers.Sufficient } => AwaitLeader, // 17
+            { Fault: LogFault.ReadError } => Retry, // 18
+            { Peers: KnownPeers.WithoutCopies, Membership: LatestMembership.Corrupt } => AwaitLeader, // 19
+            _ => StayClosed, // 20
         };
 }

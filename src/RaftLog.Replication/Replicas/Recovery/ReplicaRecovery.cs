@@ -27,6 +27,9 @@ internal sealed class ReplicaRecovery(
     ILogger logger
 )
 {
+    private const string HiddenMembershipAdvice =
+        ". This may hide a membership change, so the replica waits for another replica's copy. If none has one, run 'raftlog partition elect-leader --unclean'";
+
     private readonly List<LogCorruption> _skippedRanges = [];
     private readonly RaftConfiguration _initial = RaftConfiguration.Create(voters);
     private JournaledReplica _replica;
@@ -70,6 +73,7 @@ internal sealed class ReplicaRecovery(
             },
             Membership = members.Latest,
             Peers = members.Peers,
+            Source = hints.Source,
             IsWitness = IsWitness,
             NeedsEveryEntry = !state.MayLackEntries,
             HasSegments = attempt.Recovered.HasSegments,
@@ -108,8 +112,16 @@ internal sealed class ReplicaRecovery(
                 return new(RecoveryStage.Settled, recovered, TryRestoreState(recovered));
             case RecoveryStep.CloseForRepair:
                 // Repair the range that keeps the log closed first. Other corruption may need a leader.
-                var hiding = recovered.SkippedRanges.FirstOrDefault(static range => range.MayHideConfiguration);
-                attempt.Log.Repairer.CloseLog(state.MayLackEntries ? hiding ?? corruption : corruption);
+                var hiding = recovered.SkippedRanges.FirstOrDefault(static range => range.MayHideConfiguration)
+                    ?? corruption;
+                attempt.Log.Repairer.CloseLog(
+                    state.MayLackEntries
+                        ? hiding with
+                        {
+                            Problem = hiding.Problem + HiddenMembershipAdvice,
+                        }
+                        : corruption
+                );
                 return attempt with { Stage = RecoveryStage.Settled };
             case RecoveryStep.CloseForReadError:
                 attempt.Log.Repairer.CloseLog(recovered.UnreadableConfiguration!); // The step implies one.
@@ -133,7 +145,7 @@ internal sealed class ReplicaRecovery(
         return new(stage, recovered, new StateReplay(recovered.Log, state));
     }
 
-    /// <exception cref="StorageFailedException">The decision is to retry.</exception>
+    /// <exception cref="StorageFailedException">The decision is to try again later.</exception>
     private RecoveredReplica Finish(
         RecoveryDecision decision,
         Attempt attempt,
@@ -146,6 +158,15 @@ internal sealed class ReplicaRecovery(
         {
             log.Close();
             throw new StorageFailedException(corruption!.Path, corruption.Problem); // Only an unusable log is retried.
+        }
+
+        if (decision.Step == RecoveryStep.AwaitMetadata)
+        {
+            log.Discard();
+            throw new StorageFailedException(
+                directory,
+                "corruption may hide a membership change, so the replica opens once this broker has reached the controller"
+            );
         }
 
         if (IsLogAheadOfJournal(log))
@@ -172,14 +193,19 @@ internal sealed class ReplicaRecovery(
             IsPersisted = isPersisted,
             Replay = attempt.Replay,
             SkippedRanges = _skippedRanges,
-            MayLackConfiguration = attempt.Recovered is { MayHideConfiguration: true, HasDiscardedTail: true },
+            IsElectable =
+                state.MayLackEntries
+                && corruption is not null
+                && log.Repairer.IsAvailable
+                && attempt.Stage == RecoveryStage.Settled
+                && members.Latest == LatestMembership.Corrupt,
             AwaitsLeader = decision.Step == RecoveryStep.AwaitLeader,
             AwaitsRepair =
                 corruption is not null
                 && attempt.Recovered.HasSegments
                 && log.Repairer.IsAvailable
                 && RangeRepair.Handles(corruption)
-                && members.Peers >= KnownPeers.Copies,
+                && (members.Peers >= KnownPeers.Copies || decision.Step == RecoveryStep.AwaitLeader),
             Hints = hints,
         };
     }

@@ -49,13 +49,14 @@ internal sealed class ReplicaStorage(
     internal LogCheckpoint? CheckpointAtStartup(RaftGroupId key) =>
         checkpoints.TryGetValue(key, out var known) ? known : null;
 
-    /// <summary>Opens a log without a replica, and without tolerating corruption.</summary>
+    /// <summary>Opens a log without a replica.</summary>
     internal RecoveredLog OpenLog(
         RaftGroupId key,
         string folder,
         LogOptions options,
-        LogCheckpoint? checkpoint = null
-    ) => PartitionLog.Open(directory.Disk, folder, key, options, checkpoint, logs);
+        LogCheckpoint? checkpoint = null,
+        CorruptionTolerance tolerance = CorruptionTolerance.None
+    ) => PartitionLog.Open(directory.Disk, folder, key, options, checkpoint, logs, hasFailed: false, tolerance);
 
     /// <summary>Drops a log's checkpoint, which would make a shorter log look corrupt at the next startup.</summary>
     internal void ForgetCheckpoint(RaftGroupId key) => logs.Checkpoint?.Forget(key, LogIndex.Zero);

@@ -16,6 +16,9 @@ internal sealed class ClosedLog(RaftNode node, ReplicatedLog log, RecoveredRepli
     /// <inheritdoc cref="RecoveredReplica.AwaitsLeader"/>
     internal bool AwaitsLeader { get; } = recovered.AwaitsLeader;
 
+    /// <inheritdoc cref="RecoveredReplica.IsElectable"/>
+    internal bool IsElectable { get; } = recovered.IsElectable;
+
     /// <summary>True once a leader is known, and the refill has been requested.</summary>
     internal bool HasLeaderContact { get; set; }
 
@@ -39,6 +42,9 @@ internal sealed class ClosedLog(RaftNode node, ReplicatedLog log, RecoveredRepli
     /// </summary>
     internal ReportedMembers? KnownMembers =>
         IsClosed ? _hints.Reported : new ReportedMembers(node.Configuration, node.ConfigurationIndex);
+
+    /// <summary>The origin of <see cref="KnownMembers"/>.</summary>
+    internal MembershipSource KnownMembersSource => IsClosed ? _hints.Source : MembershipSource.RunningReplica;
 
     /// <summary>
     /// The log whose fsync and failure state is used when reopening. If this replica stayed closed, it is the earlier

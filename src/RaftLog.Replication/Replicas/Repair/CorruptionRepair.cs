@@ -25,7 +25,6 @@ internal sealed class CorruptionRepair(
     private const int LoggedPositionsMax = 100;
 
     private readonly IReadOnlyList<LogCorruption> _skippedRanges = recovered.SkippedRanges;
-    private readonly bool _mayLackConfiguration = recovered.MayLackConfiguration;
     private readonly HashSet<(string Path, long Position)> _loggedPositions = [];
 
     // The first skipped range counts as needing a refill, until Started filters out the repairable ranges.
@@ -63,7 +62,7 @@ internal sealed class CorruptionRepair(
     {
         foreach (var corruption in _skippedRanges)
             Found(corruption);
-        _corruption = _skippedRanges.FirstOrDefault(corruption => !IsRepairable(corruption));
+        _corruption = _skippedRanges.FirstOrDefault(corruption => !RangeRepair.Handles(corruption));
     }
 
     /// <summary>Logs newly found corruption and schedules a repair or refill.</summary>
@@ -72,7 +71,7 @@ internal sealed class CorruptionRepair(
         RefreshMembers();
         if (_loggedPositions.Count < LoggedPositionsMax && _loggedPositions.Add((corruption.Path, corruption.Position)))
             Log.ReplicaDamagedInUse(logger, log.Name, corruption.ToString(), DescribeConsequence(corruption));
-        if (IsRepairable(corruption))
+        if (RangeRepair.Handles(corruption))
             ranges.Add(corruption);
         else
             RequireRefill(corruption);
@@ -154,17 +153,11 @@ internal sealed class CorruptionRepair(
         _isOnlyCopy = !RedundancyCheck.HasOtherCopies(_members, node.Self());
     }
 
-    /// <summary>
-    /// True if the corruption can be repaired without a full refill. A repair rolls the segment and writes a snapshot.
-    /// If the corruption hides the current configuration, that snapshot would record the wrong members.
-    /// </summary>
-    private bool IsRepairable(LogCorruption corruption) => RangeRepair.Handles(corruption) && !_mayLackConfiguration;
-
     private string DescribeConsequence(LogCorruption corruption)
     {
         if (_isOnlyCopy)
             return "There is no other copy. All other records are served";
-        if (IsRepairable(corruption))
+        if (RangeRepair.Handles(corruption))
             return "The entries are being fetched from another replica";
         return RedundancyCheck.OthersFormMajority(node.Configuration, node.Self())
             ? "The replica stays online until another replica is the leader and the others have every entry. It is then refilled from the leader"
