@@ -52,7 +52,7 @@ internal sealed class HandlerWorkers<TKey, TValue>(
     /// <summary>The first exception of the handler; null for none.</summary>
     internal Exception? Failure => Volatile.Read(ref _failure);
 
-    public int FetchBytesMax => Math.Max(1, (int)(_scheduler.QueueBytesMax / 4 / _expansion));
+    public int FetchBytesMax => Math.Max(1, (int)(_scheduler.QueueBytesMax / 8 / _expansion));
 
     /// <summary>Queues the first records of a batch, as far as their partition has room.</summary>
     /// <returns>The number of queued records.</returns>

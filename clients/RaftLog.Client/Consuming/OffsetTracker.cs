@@ -21,7 +21,7 @@ internal sealed class OffsetTracker
 
     /// <summary>
     /// A sorted ring buffer of offsets, starting at the lowest unfinished one. Finished offsets are stored as their
-    /// (negative) bitwise complement.
+    /// (negative) bitwise complement. Its length is a power of two.
     /// </summary>
     private long[] _offsets = new long[16];
     private int _first;
@@ -105,7 +105,10 @@ internal sealed class OffsetTracker
     /// <summary>Returns the index of an unfinished offset, or -1 if it is finished or was never delivered.</summary>
     private int Find(long offset)
     {
-        var (low, high) = (0, _count - 1);
+        // Offsets rise by at least one, and mostly by exactly one.
+        var (low, high) = (0, (int)Math.Clamp(offset - _offsets[_first], -1, _count - 1));
+        if (high >= 0 && _offsets[Slot(high)] == offset)
+            return high;
         while (low <= high)
         {
             var middle = (low + high) / 2;
@@ -128,7 +131,7 @@ internal sealed class OffsetTracker
         _offsets[Slot(_count++)] = offset;
     }
 
-    private int Slot(int index) => (_first + index) % _offsets.Length;
+    private int Slot(int index) => (_first + index) & (_offsets.Length - 1);
 
     private void Grow()
     {

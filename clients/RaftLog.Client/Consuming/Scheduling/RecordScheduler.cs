@@ -29,6 +29,9 @@ internal sealed class RecordScheduler(int workers, long bytesMax = RecordSchedul
     /// <summary>This many first attempts must succeed to cancel out one failure.</summary>
     internal const int SuccessesPerFailure = 10;
 
+    /// <summary>This many records that are ready to start keep the workers busy during a fetch.</summary>
+    private const int ReadyReserve = 1000;
+
     /// <summary>The memory is divided into at least this many shares, however few partitions there are.</summary>
     private const int SharesMin = 16;
 
@@ -59,8 +62,10 @@ internal sealed class RecordScheduler(int workers, long bytesMax = RecordSchedul
 
     internal bool Accepts(PartitionQueue queue) => !queue.IsClosed && queue.Bytes < QueueBytesMax;
 
-    /// <summary>The upper half of a queue is for the fetches that are in flight when fetching pauses.</summary>
-    internal bool NeedsRecords(PartitionQueue queue) => queue.Bytes < QueueBytesMax / 2;
+    /// <summary>
+    /// A queue grows only while its records wait for their keys, because a long queue slows the GC down.
+    /// </summary>
+    internal bool NeedsRecords(PartitionQueue queue) => !IsFull(queue) && queue.Ready.Count < workers + ReadyReserve;
 
     /// <summary>Adds a record, in offset order, to a queue that <see cref="Accepts"/> it.</summary>
     internal void Add(ScheduledRecord record)
@@ -172,12 +177,15 @@ internal sealed class RecordScheduler(int workers, long bytesMax = RecordSchedul
         return since;
     }
 
+    /// <summary>The upper half of a queue is for the fetches that are in flight when fetching pauses.</summary>
+    private bool IsFull(PartitionQueue queue) => queue.Bytes >= QueueBytesMax / 2;
+
     private bool HasBacklog(ScheduledRecord record)
     {
         var waiting = 0;
         for (var next = record.Next; next is { State: RecordState.Queued } && waiting <= BacklogMin; next = next.Next)
             waiting++;
-        return waiting > (NeedsRecords(record.Queue) ? BacklogMin : 0);
+        return waiting > (IsFull(record.Queue) ? 0 : BacklogMin);
     }
 
     /// <summary>Drops the records at or above an offset that are not running. Earlier retries become due.</summary>
