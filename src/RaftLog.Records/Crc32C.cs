@@ -13,19 +13,13 @@ namespace RaftLog.Records;
 /// is 0xE3069283.
 /// </summary>
 /// <remarks>
-/// There are three implementations, which give the same value. The input length and the CPU's features select one. The
-/// first folds the input with 512-bit carry-less multiplication (x86 with VPCLMULQDQ, from <see cref="FoldBytesMin"/>
-/// bytes). The second runs three interleaved streams of the crc32 instruction, which has a latency of three cycles and
-/// a throughput of one, and folds a fourth stream beside them (x86 with SSE4.2 and PCLMULQDQ). The native build uses
-/// this one, because it is compiled for CPUs without AVX. The third processes eight bytes at a time, with the CRC
-/// instruction where the CPU has one (including Arm) and with a table otherwise.
+/// There are two implementations, which give the same value. On x86 with SSE4.2 and PCLMULQDQ, three interleaved
+/// streams of the crc32 instruction, which has a latency of three cycles and a throughput of one, run beside a fourth
+/// stream of carry-less multiplications. The other processes eight bytes at a time, with the CRC instruction where the
+/// CPU has one (including Arm) and with a table otherwise.
 /// </remarks>
 public static class Crc32C
 {
-    /// <summary>The minimum length at which folding beats interleaving, which has a cheaper setup.</summary>
-    private const int FoldBytesMin = 512;
-
-    private const int FoldStride = 256;
     private const uint Polynomial = 0x82F63B78;
 
     // A step of FourLanes keeps the crc32 unit and the multiplier about equally busy.
@@ -43,9 +37,7 @@ public static class Crc32C
     private static readonly ulong ShortLaneShift = ShiftFactor(ShortLane);
     private static readonly ulong ShortLaneShiftTwice = ShiftFactor(2 * ShortLane);
 
-    private static readonly Vector512<ulong> FoldBy2048Bits = FoldFactors(2048);
-    private static readonly Vector512<ulong> FoldBy1024Bits = FoldFactors(1024);
-    private static readonly Vector512<ulong> FoldBy512Bits = FoldFactors(512);
+    private static readonly Vector128<ulong> FoldBy512Bits = FoldFactors(512);
 
     /// <summary>The CRC of <paramref name="bytes"/>; 0 when empty.</summary>
     public static uint Compute(ReadOnlySpan<byte> bytes) => Append(0, bytes);
@@ -68,9 +60,7 @@ public static class Crc32C
     public static uint Append(uint crc, ReadOnlySpan<byte> bytes)
     {
         var state = ~crc;
-        if (Pclmulqdq.V512.IsSupported && Vector512.IsHardwareAccelerated && bytes.Length >= FoldBytesMin)
-            state = Fold(state, ref bytes);
-        else if (Sse42.X64.IsSupported && Pclmulqdq.IsSupported)
+        if (Sse42.X64.IsSupported && Pclmulqdq.IsSupported)
             state = Interleave(state, ref bytes);
         return ~Serial(state, bytes);
     }
@@ -149,48 +139,14 @@ public static class Crc32C
     }
 
     /// <summary>
-    /// Consumes whole strides of 256 bytes. Needs VPCLMULQDQ for 512-bit vectors and at least one stride.
+    /// Folds the first lane, while the crc32 instruction runs three more. Four accumulators hold a message that is
+    /// congruent, modulo the polynomial, to the lane's bytes so far.
     /// </summary>
-    /// <remarks>
-    /// Four accumulators of four 128-bit lanes each hold a message that is congruent, modulo the polynomial, to the
-    /// bytes read so far. After the last stride, the accumulators are folded into 64 bytes, which the crc32 instruction
-    /// reduces to the CRC.
-    /// </remarks>
-    internal static uint Fold(uint state, ref ReadOnlySpan<byte> bytes)
-    {
-        ref var at = ref MemoryMarshal.GetReference(bytes);
-        var a = Load(ref at, 0) ^ Vector512.CreateScalar((ulong)state);
-        var b = Load(ref at, 64);
-        var c = Load(ref at, 128);
-        var d = Load(ref at, 192);
-        var consumed = FoldStride;
-        var by2048 = FoldBy2048Bits;
-        for (; bytes.Length - consumed >= FoldStride; consumed += FoldStride)
-        {
-            ref var stride = ref Unsafe.Add(ref at, consumed);
-            a = FoldInto(a, by2048, Load(ref stride, 0));
-            b = FoldInto(b, by2048, Load(ref stride, 64));
-            c = FoldInto(c, by2048, Load(ref stride, 128));
-            d = FoldInto(d, by2048, Load(ref stride, 192));
-        }
-
-        // a is 1024 bits before c, b is 1024 bits before d, and c is 512 bits before d.
-        c = FoldInto(a, FoldBy1024Bits, c);
-        d = FoldInto(b, FoldBy1024Bits, d);
-        d = FoldInto(c, FoldBy512Bits, d);
-        bytes = bytes[consumed..];
-        var rest = 0u;
-        for (var i = 0; i < Vector512<ulong>.Count; i++)
-            rest = BitOperations.Crc32C(rest, d.GetElement(i));
-        return rest;
-    }
-
-    /// <summary>Folds the first lane as <see cref="Fold"/> does, while the crc32 instruction runs three more.</summary>
     private static uint FourLanes(uint state, ref byte at)
     {
         var a = Load128(ref at, 0) ^ Vector128.CreateScalar((ulong)state);
         var (b, c, d) = (Load128(ref at, 16), Load128(ref at, 32), Load128(ref at, 48));
-        var by512 = FoldBy512Bits.GetLower().GetLower();
+        var by512 = FoldBy512Bits;
         var (first, second, third) = (0UL, 0UL, 0UL);
         ref var lanes = ref Unsafe.Add(ref at, VectorLane);
         for (var step = 0; step < Steps; step++)
@@ -261,25 +217,7 @@ public static class Crc32C
         ^ next;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static Vector512<ulong> FoldInto(
-        Vector512<ulong> accumulator,
-        Vector512<ulong> factors,
-        Vector512<ulong> next
-    ) =>
-        Vector512.Xor(
-            Vector512.Xor(
-                Pclmulqdq.V512.CarrylessMultiply(accumulator, factors, 0x00),
-                Pclmulqdq.V512.CarrylessMultiply(accumulator, factors, 0x11)
-            ),
-            next
-        );
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Word(ref byte at, int offset) => Unsafe.ReadUnaligned<ulong>(ref Unsafe.Add(ref at, offset));
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static Vector512<ulong> Load(ref byte at, int offset) =>
-        Unsafe.ReadUnaligned<Vector512<ulong>>(ref Unsafe.Add(ref at, offset));
 
     /// <summary>
     /// The factor that advances a 32-bit CRC over <paramref name="bytes"/> zero bytes. The product of two reflected
@@ -293,11 +231,11 @@ public static class Crc32C
     /// weigh x^64 more than its last 64 bits. The product of two reflected 64-bit values gains x^1 from its alignment.
     /// Each factor is a 32-bit remainder, stored in the upper half of a 64-bit value.
     /// </summary>
-    private static Vector512<ulong> FoldFactors(int bits)
+    private static Vector128<ulong> FoldFactors(int bits)
     {
         var first = (ulong)PowerOfX(bits + 63) << 32;
         var second = (ulong)PowerOfX(bits - 1) << 32;
-        return Vector512.Create(first, second, first, second, first, second, first, second);
+        return Vector128.Create(first, second);
     }
 
     /// <summary>The product of two reflected values, modulo the polynomial.</summary>

@@ -74,27 +74,19 @@ public class Crc32CTests
     }
 
     [Fact]
-    public void Serial_loop_agrees_with_the_reference() =>
-        CheckLoop((uint state, ref ReadOnlySpan<byte> _) => state, 0);
+    public void Serial_loop_agrees_with_the_reference() => CheckLoop((uint state, ref ReadOnlySpan<byte> _) => state);
 
     [Fact]
     public void Interleaved_loop_agrees_with_the_reference()
     {
         Assert.SkipUnless(Sse42.X64.IsSupported && Pclmulqdq.IsSupported, "This CPU has no carry-less multiplication.");
-        CheckLoop(Crc32C.Interleave, 0);
+        CheckLoop(Crc32C.Interleave);
     }
 
-    [Fact]
-    public void Folding_loop_agrees_with_the_reference()
-    {
-        Assert.SkipUnless(Pclmulqdq.V512.IsSupported, "This CPU has no 512-bit carry-less multiplication.");
-        CheckLoop(Crc32C.Fold, 256);
-    }
-
-    private static void CheckLoop(Loop loop, int lengthMin)
+    private static void CheckLoop(Loop loop)
     {
         var bytes = Noise(12_000);
-        for (var length = lengthMin; length <= 11_000; length += length < 2000 ? 1 : 37)
+        for (var length = 0; length <= 11_000; length += length < 2000 ? 1 : 37)
         {
             ReadOnlySpan<byte> rest = bytes.AsSpan(length % 67, length);
             var state = loop(0xFFFFFFFF, ref rest);
