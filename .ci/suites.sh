@@ -94,10 +94,11 @@ await_background_suites() {
 last_note=""
 # Prints the summary, with $last_note before the count, and exits with 0 if nothing failed.
 finish() {
-  step "durations"
+  step "summary"
+  [ ! -s "$work/skips" ] || { printf '\n== skipped\n' && cat "$work/skips"; }
+  printf '\n== durations\n'
   [ ! -s "$work/times" ] || sort -rn "$work/times"
   printf '%5d s  in total\n' "$SECONDS"
-  [ ! -s "$work/skips" ] || { printf '\n== skipped\n' && cat "$work/skips"; }
   [ ! -s "$work/failures" ] || { printf '\n== failures\n' && cat "$work/failures"; }
   printf '\n%s%s passed, %s failed, %s skipped\n' "${last_note:+$last_note$'\n'}" "$passed" "$failed" "$skipped"
   exit $((failed > 0))
