@@ -13,6 +13,7 @@ namespace RaftLog.Storage.Log;
 /// <param name="flushGate">Held by the thread that uses the writer.</param>
 /// <param name="services">The flusher and the WAL.</param>
 internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, IoLock flushGate, LogServices services)
+    : IGroupCommitLog
 {
     private readonly BackgroundSync _backgroundSync = new(writer, flushGate);
     private bool _isInCommitQueue;
@@ -21,7 +22,9 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, IoLock
     private int _flushes;
     private bool _hasMissedCommit;
 
-    internal LogWriter Writer => writer;
+    public long? CandidateBytes => writer.WalCandidateBytes;
+
+    public bool IsLowVolume => writer.IsLowVolume;
 
     private Func<bool> SyncForCheckpoint => field ??= TrySyncSegment;
 
@@ -58,11 +61,7 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, IoLock
         return more && !TryQueueForCommit();
     }
 
-    /// <summary>
-    /// Takes the flush lock, without waiting for another thread. On true, the same thread must later call
-    /// <see cref="LeaveGroupCommit"/> or <see cref="AbandonGroupCommit"/>.
-    /// </summary>
-    internal bool TryEnterGroupCommit()
+    public bool TryEnterGroupCommit()
     {
         if (flushGate.TryEnter())
             return true;
@@ -70,20 +69,20 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, IoLock
         return false;
     }
 
-    /// <summary>Writes the next append to the segment file and to the frame.</summary>
-    /// <returns>The segment, or null if nothing was written.</returns>
-    internal WalSegment? TryWriteForGroupCommit(WalFrame frame, EntryEncoder encoder) =>
+    public WalSegment? TryWriteForGroupCommit(WalFrame frame, EntryEncoder encoder) =>
         writer.TryWriteForWal(frame, encoder, SyncForCheckpoint);
 
-    /// <summary>Releases the flush lock of a log that has written nothing, and gives it a flush of its own.</summary>
-    internal void AbandonGroupCommit()
+    public void CompleteWrite() => writer.CompleteWalWrite();
+
+    public void ReportAckable() => writer.ReportAckable();
+
+    public void AbandonGroupCommit()
     {
         flushGate.Exit();
         MissGroupCommit();
     }
 
-    /// <summary>Releases the flush lock, and schedules what the group commit has left undone.</summary>
-    internal void LeaveGroupCommit()
+    public void LeaveGroupCommit()
     {
         flushGate.Exit();
         Interlocked.Exchange(ref _isInCommitQueue, false);

@@ -262,7 +262,7 @@ public sealed class PartitionLog : IFlushable
         var files = new SegmentFiles(disk, directory, services.Folders) { Wal = services.Wal };
         var recovery = new LogRecovery(files, group, options, checkpoint, services, hasFailed, tolerance);
         recovery.Run();
-        return recovery.Report(new PartitionLog(files, group, options, services, checkpoint, recovery));
+        return RecoveredLog.Of(new PartitionLog(files, group, options, services, checkpoint, recovery), recovery);
     }
 
     /// <summary>

@@ -1,3 +1,5 @@
+using RaftLog.Storage.Log.Recovery;
+
 namespace RaftLog.Storage.Log;
 
 /// <summary>The result of opening and recovering a log.</summary>
@@ -48,4 +50,24 @@ public sealed record RecoveredLog
     /// The newest readable snapshot, which initialises the state machine; null to start with an empty state.
     /// </summary>
     public LogSnapshot? LatestSnapshot { get; init; }
+
+    /// <summary>Combines the findings of a recovery with the log that was built from them.</summary>
+    internal static RecoveredLog Of(PartitionLog log, LogRecovery found) =>
+        new()
+        {
+            HasSegments = found.Segments.Count > 0,
+            Log = log,
+            Outcome =
+                found.Corruption is not null ? RecoveryOutcome.Corrupt
+                : found.BytesTruncated > 0 ? RecoveryOutcome.TornTail
+                : RecoveryOutcome.Clean,
+            BytesTruncated = found.BytesTruncated,
+            Corruption = found.Corruption,
+            SkippedRanges = found.SkippedRanges,
+            HasDiscardedTail = found.HasDiscardedTail,
+            MayHideConfiguration = found.MayHideConfiguration,
+            UnreadableConfiguration = found.UnreadableConfiguration,
+            Configurations = found.HasReadConfigurations ? found.Configurations : [],
+            LatestSnapshot = found.LatestSnapshot,
+        };
 }

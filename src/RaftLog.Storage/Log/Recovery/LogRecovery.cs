@@ -44,6 +44,24 @@ internal sealed class LogRecovery(
     /// <summary>The corruption that prevents using the log; null if none.</summary>
     public LogCorruption? Corruption { get; private set; }
 
+    public IReadOnlyList<LogCorruption> SkippedRanges => _skippedRanges;
+
+    public long BytesTruncated => _last?.BytesTruncated ?? 0;
+
+    public bool HasDiscardedTail => _last?.HasDiscardedTail ?? false;
+
+    public bool MayHideConfiguration => HasUnreadableEnd || _terms.MayHideConfiguration(_skippedRanges);
+
+    public LogCorruption? UnreadableConfiguration => _terms.UnreadableConfiguration(_skippedRanges);
+
+    /// <summary>False if strict recovery has stopped at corruption, and so may have missed any configuration.</summary>
+    public bool HasReadConfigurations =>
+        Corruption is null || HasUnreadableEnd || tolerance != CorruptionTolerance.None;
+
+    public LogSnapshot? LatestSnapshot => Corruption is null ? _latestSnapshot : null;
+
+    private bool HasUnreadableEnd => Corruption is { Kind: CorruptionKind.UnreadableEnd };
+
     private IDisk Disk => files.Disk;
 
     /// <exception cref="StorageFailedException">An I/O error. Corruption sets <see cref="Corruption"/>.</exception>
@@ -80,31 +98,6 @@ internal sealed class LogRecovery(
             Active?.Dispose();
             Active = null;
         }
-    }
-
-    /// <summary>Returns the findings, together with the log that was built from them.</summary>
-    public RecoveredLog Report(PartitionLog log)
-    {
-        var hasUnreadableEnd = Corruption is { Kind: CorruptionKind.UnreadableEnd };
-        var bytesTruncated = _last?.BytesTruncated ?? 0;
-        return new RecoveredLog
-        {
-            HasSegments = Segments.Count > 0,
-            Log = log,
-            Outcome =
-                Corruption is not null ? RecoveryOutcome.Corrupt
-                : bytesTruncated > 0 ? RecoveryOutcome.TornTail
-                : RecoveryOutcome.Clean,
-            BytesTruncated = bytesTruncated,
-            Corruption = Corruption,
-            SkippedRanges = _skippedRanges,
-            HasDiscardedTail = _last?.HasDiscardedTail ?? false,
-            MayHideConfiguration = hasUnreadableEnd || _terms.MayHideConfiguration(_skippedRanges),
-            UnreadableConfiguration = _terms.UnreadableConfiguration(_skippedRanges),
-            Configurations =
-                Corruption is null || hasUnreadableEnd || tolerance != CorruptionTolerance.None ? Configurations : [],
-            LatestSnapshot = Corruption is null ? _latestSnapshot : null,
-        };
     }
 
     private void ScanSealedSegments(SegmentListRecovery list)

@@ -25,8 +25,8 @@ internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler schedule
     /// <summary>An estimate of a record's header and path.</summary>
     private const int RecordOverheadBytes = 128;
 
-    private readonly ConcurrentQueue<LogWriteScheduler> _waiting = new();
-    private readonly List<LogWriteScheduler> _logs = [];
+    private readonly ConcurrentQueue<IGroupCommitLog> _waiting = new();
+    private readonly List<IGroupCommitLog> _logs = [];
     private readonly Part[] _parts = [.. Enumerable.Range(0, threadsMax).Select(static _ => new Part())];
 
     /// <summary>The segment of each of <see cref="_logs"/>; null if the log has added nothing to the frame.</summary>
@@ -45,7 +45,7 @@ internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler schedule
     private Action<int> ReportPartAction => field ??= ReportPart;
 
     /// <summary>Queues a log for the next commit. Thread-safe; never blocks.</summary>
-    internal void Add(LogWriteScheduler log)
+    internal void Add(IGroupCommitLog log)
     {
         _waiting.Enqueue(log);
         if (!SendBatch.TryDeferOnce(this))
@@ -91,7 +91,7 @@ internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler schedule
                 continue;
             _logs.Add(log);
             _written.Add(null);
-            bytes += RecordOverheadBytes + (log.Writer.WalCandidateBytes ?? 0);
+            bytes += RecordOverheadBytes + (log.CandidateBytes ?? 0);
         }
 
         var (parts, frame) = (PartCount, _parts[0].Frame);
@@ -106,7 +106,7 @@ internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler schedule
         if (_logs.Count == 0 || !TryCommit(frame))
             return;
         foreach (var log in _logs)
-            log.Writer.CompleteWalWrite();
+            log.CompleteWrite();
         FlushLoop.Run(scheduler, FlushPriority.Urgent, PartCount, PartCount, ReportPartAction);
     }
 
@@ -127,7 +127,7 @@ internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler schedule
         using var batch = SendBatch.Begin();
         var (start, end) = BoundsOf(index);
         for (var i = start; i < end; i++)
-            _logs[i].Writer.ReportAckable();
+            _logs[i].ReportAckable();
     }
 
     private (int Start, int End) BoundsOf(int part) =>
@@ -153,7 +153,7 @@ internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler schedule
 
     private bool TryCommit(WalFrame frame)
     {
-        var priority = _logs.Exists(static log => log.Writer.IsLowVolume) ? scheduler.FsyncScheduler : null;
+        var priority = _logs.Exists(static log => log.IsLowVolume) ? scheduler.FsyncScheduler : null;
         var began = priority?.Now ?? default;
         priority?.BeginLowVolumeSync();
         var isCommitted = wal.TryCommit(frame, _segments);
