@@ -3,6 +3,7 @@ using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Benchmarks;

@@ -7,6 +7,7 @@ using RaftLog.Replication.Replicas.Disks;
 using RaftLog.Replication.Replicas.Recovery;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 

@@ -2,6 +2,8 @@ using RaftLog.Chaos.Replicas;
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
+using RaftLog.Storage.Log.Maintenance;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Chaos.Tests;

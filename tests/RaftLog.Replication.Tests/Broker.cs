@@ -10,7 +10,7 @@ using RaftLog.Replication.Tiering;
 using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests;

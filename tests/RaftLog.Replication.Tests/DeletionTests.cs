@@ -6,7 +6,7 @@ using RaftLog.Replication.Settings;
 using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests;

@@ -30,7 +30,7 @@ using RaftLog.Server.Security.Authentication;
 using RaftLog.Server.Security.Authorization;
 using RaftLog.Server.Security.Tls;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Node;
 using RaftLog.TestKit.Brokers;
 

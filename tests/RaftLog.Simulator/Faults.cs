@@ -1,7 +1,7 @@
 using RaftLog.Simulation;
 using RaftLog.Simulator.Outages;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Format;
 using RaftLog.Storage.Log.Wal;
 
 namespace RaftLog.Simulator;

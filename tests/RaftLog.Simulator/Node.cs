@@ -10,6 +10,7 @@ using RaftLog.Simulator.Outages;
 using RaftLog.Simulator.Tiering;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Simulator;

@@ -14,7 +14,7 @@ using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Settings;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.LoadGenerator.RaftLayer;

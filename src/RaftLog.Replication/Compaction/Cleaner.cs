@@ -4,6 +4,7 @@ using RaftLog.Primitives;
 using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Maintenance;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Compaction;

@@ -3,6 +3,7 @@ using RaftLog.Records;
 using RaftLog.Replication.State;
 using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Maintenance;
 
 namespace RaftLog.Replication.Compaction;
 

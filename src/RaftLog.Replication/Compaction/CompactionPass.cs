@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Maintenance;
 
 namespace RaftLog.Replication.Compaction;
 

@@ -2,6 +2,7 @@ using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Hosting;

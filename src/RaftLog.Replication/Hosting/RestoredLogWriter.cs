@@ -4,6 +4,7 @@ using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Tiering;
 using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Reading;
 
 namespace RaftLog.Replication.Hosting;
 

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Replicas.Recovery;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Maintenance;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Hosting;

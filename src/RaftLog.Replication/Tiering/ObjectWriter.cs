@@ -2,6 +2,7 @@ using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Reading;
 
 namespace RaftLog.Replication.Tiering;
 

@@ -1,7 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Replication.Transactions;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Reading;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Tiering;

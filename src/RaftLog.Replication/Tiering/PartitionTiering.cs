@@ -6,6 +6,7 @@ using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Replication.Tiering.Uploads;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Reading;
 using RaftLog.Storage.Node;
 using RaftLog.Storage.Objects;
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Net;
 using RaftLog.Primitives;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 
 namespace RaftLog.Server.Cluster.Limits;
 

@@ -16,7 +16,7 @@ using RaftLog.Server.Configuration.DropIn;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Security.Authentication;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 

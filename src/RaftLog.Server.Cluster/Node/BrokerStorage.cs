@@ -5,7 +5,7 @@ using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Observability;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 

@@ -1,7 +1,9 @@
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Format;
 using RaftLog.Storage.Log.Recovery;
+using RaftLog.Storage.Log.Scanning;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Inspection;

@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 

@@ -1,4 +1,6 @@
 using RaftLog.Primitives;
+using RaftLog.Storage.Log.Caching;
+using RaftLog.Storage.Log.Format;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;

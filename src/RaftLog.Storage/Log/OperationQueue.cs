@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Storage.Log.Format;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;

@@ -1,7 +1,13 @@
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log.Caching;
+using RaftLog.Storage.Log.Format;
+using RaftLog.Storage.Log.Maintenance;
+using RaftLog.Storage.Log.Reading;
 using RaftLog.Storage.Log.Recovery;
+using RaftLog.Storage.Log.Scanning;
 using RaftLog.Storage.Log.Wal;
+using RaftLog.Storage.Log.Writing;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;

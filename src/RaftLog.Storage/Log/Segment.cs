@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Storage.Log.Format;
 
 namespace RaftLog.Storage.Log;
 

@@ -1,4 +1,6 @@
 using RaftLog.Primitives;
+using RaftLog.Storage.Log.Format;
+using RaftLog.Storage.Log.Scanning;
 
 namespace RaftLog.Storage.Log;
 

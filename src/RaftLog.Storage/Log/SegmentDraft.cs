@@ -1,6 +1,7 @@
 using System.Buffers;
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log.Format;
 
 namespace RaftLog.Storage.Log;
 

@@ -1,5 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log.Caching;
+using RaftLog.Storage.Log.Format;
 using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 

@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log.Format;
 
 namespace RaftLog.Storage.Log;
 

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using RaftLog.Records;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log.Format;
+using RaftLog.Storage.Log.Maintenance;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;

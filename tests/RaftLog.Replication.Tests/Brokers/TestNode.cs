@@ -5,7 +5,7 @@ using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Settings;
 using RaftLog.Simulation;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests.Brokers;

@@ -7,7 +7,7 @@ using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Settings;
 using RaftLog.Replication.Writing;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Tests.Brokers;

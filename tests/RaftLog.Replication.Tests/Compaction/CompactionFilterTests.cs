@@ -4,7 +4,7 @@ using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Producers;
 using RaftLog.Replication.State;
 using RaftLog.Replication.Transactions;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Maintenance;
 
 namespace RaftLog.Replication.Tests.Compaction;
 

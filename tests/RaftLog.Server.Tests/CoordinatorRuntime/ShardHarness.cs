@@ -14,7 +14,7 @@ using RaftLog.Server.CoordinatorRuntime;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Tests.CoordinatorRuntime;

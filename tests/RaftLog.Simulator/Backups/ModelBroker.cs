@@ -9,7 +9,7 @@ using RaftLog.Replication.Tiering;
 using RaftLog.Server.Cluster.Backup;
 using RaftLog.Server.Cluster.Partitions;
 using RaftLog.Simulation;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Simulator.Backups;

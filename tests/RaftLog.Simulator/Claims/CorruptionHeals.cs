@@ -1,4 +1,5 @@
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Format;
 
 namespace RaftLog.Simulator.Claims;
 

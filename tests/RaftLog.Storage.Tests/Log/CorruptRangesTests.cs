@@ -2,6 +2,7 @@ using RaftLog.Primitives;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Format;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Tests.Log;

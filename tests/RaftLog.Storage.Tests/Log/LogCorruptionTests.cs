@@ -4,6 +4,7 @@ using RaftLog.Records;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Format;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Tests.Log;

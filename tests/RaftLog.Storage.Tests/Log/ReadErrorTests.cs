@@ -1,6 +1,7 @@
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Format;
 using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 using RaftLog.Storage.Tests.Log.Wal;

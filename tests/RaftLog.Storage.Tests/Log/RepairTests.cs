@@ -4,6 +4,8 @@ using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Inspection;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Maintenance;
+using RaftLog.Storage.Log.Reading;
 using static RaftLog.Storage.Tests.Log.RewrittenLogs;
 
 namespace RaftLog.Storage.Tests.Log;

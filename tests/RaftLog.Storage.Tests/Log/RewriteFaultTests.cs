@@ -2,6 +2,8 @@ using RaftLog.Primitives;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Format;
+using RaftLog.Storage.Log.Maintenance;
 using RaftLog.Storage.Tests.Disks;
 using static RaftLog.Storage.Tests.Log.RewrittenLogs;
 

@@ -4,6 +4,7 @@ using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Simulation;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Maintenance;
 using static RaftLog.Storage.Tests.Log.RewrittenLogs;
 
 namespace RaftLog.Storage.Tests.Log;

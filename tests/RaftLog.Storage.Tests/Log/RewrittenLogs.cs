@@ -1,7 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Maintenance;
 
 namespace RaftLog.Storage.Tests.Log;
 

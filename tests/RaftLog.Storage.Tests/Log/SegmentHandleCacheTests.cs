@@ -1,6 +1,6 @@
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Tests.Log;

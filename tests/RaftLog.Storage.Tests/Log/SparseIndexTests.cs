@@ -1,6 +1,6 @@
 using CsCheck;
 using RaftLog.Primitives;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Format;
 
 namespace RaftLog.Storage.Tests.Log;
 

@@ -4,6 +4,7 @@ using RaftLog.Raft;
 using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Reading;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Replicas.Recovery;

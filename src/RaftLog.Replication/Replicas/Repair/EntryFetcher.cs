@@ -1,6 +1,8 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Maintenance;
+using RaftLog.Storage.Log.Reading;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Replicas.Repair;

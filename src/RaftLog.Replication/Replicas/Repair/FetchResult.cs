@@ -1,5 +1,5 @@
 using RaftLog.Primitives;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Reading;
 
 namespace RaftLog.Replication.Replicas.Repair;
 

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Reading;
 
 namespace RaftLog.Replication.Replicas.Repair;
 

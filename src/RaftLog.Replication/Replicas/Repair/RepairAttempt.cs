@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Maintenance;
 
 namespace RaftLog.Replication.Replicas.Repair;
 

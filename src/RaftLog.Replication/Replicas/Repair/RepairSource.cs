@@ -2,6 +2,7 @@ using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Reading;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Replicas.Repair;

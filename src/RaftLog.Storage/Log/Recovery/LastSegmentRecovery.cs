@@ -1,5 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log.Format;
+using RaftLog.Storage.Log.Scanning;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log.Recovery;

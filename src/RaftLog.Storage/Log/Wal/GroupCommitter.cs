@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using RaftLog.Primitives;
+using RaftLog.Storage.Log.Format;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log.Wal;

@@ -1,3 +1,5 @@
+using RaftLog.Storage.Log.Format;
+
 namespace RaftLog.Storage.Log.Wal;
 
 /// <summary>A log whose appends the <see cref="GroupCommitter"/> can make durable.</summary>

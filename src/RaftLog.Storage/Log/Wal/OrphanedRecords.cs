@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log.Format;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log.Wal;

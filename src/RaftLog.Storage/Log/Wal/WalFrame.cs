@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using RaftLog.Records;
+using RaftLog.Storage.Log.Format;
 
 namespace RaftLog.Storage.Log.Wal;
 

@@ -1,4 +1,5 @@
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log.Format;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log.Wal;

@@ -3,7 +3,7 @@ using RaftLog.Replication.Tests.Brokers;
 using RaftLog.Replication.Writing;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Maintenance;
 using static RaftLog.Replication.Tests.Brokers.RefillTests;
 using static RaftLog.Replication.Tests.Replicas.Repair.Corruption;
 

@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Simulation;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Log.Format;
 using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 

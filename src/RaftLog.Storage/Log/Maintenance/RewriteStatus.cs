@@ -1,0 +1,21 @@
+namespace RaftLog.Storage.Log.Maintenance;
+
+/// <summary>
+/// The state of a <see cref="LogRewrite"/> after a step. All values except <see cref="More"/> are final.
+/// </summary>
+public enum RewriteStatus : byte
+{
+    /// <summary>Another step is due.</summary>
+    More,
+
+    /// <summary>The whole range is rewritten, durably.</summary>
+    Done,
+
+    /// <summary>The source segments were trimmed, or the log was reset or closed.</summary>
+    LogChanged,
+
+    /// <summary>
+    /// Another segment would leave too little free space to accept produce requests, or file descriptors are exhausted.
+    /// </summary>
+    NoSpace,
+}
