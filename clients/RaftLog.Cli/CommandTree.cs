@@ -184,7 +184,7 @@ internal sealed class CommandTree : CliRootCommand
             new ClusterRebalance(),
             new Command("balancer", "Control continuous balancing (RaftLog only).")
             {
-                new BalancerShow(),
+                new ShowBalancerStatus(),
                 new BalancerSwitch(enables: true),
                 new BalancerSwitch(enables: false),
                 new BalancerExclusion(excludes: true),

@@ -7,16 +7,16 @@ namespace RaftLog.PeerProtocol;
 /// <param name="MetadataTerm">The term of the broker's metadata replica, which shows a metadata recovery.</param>
 /// <param name="Length">The length of the lineage that the broker knows to be committed.</param>
 /// <param name="Latest">The latest id of that lineage; 0 if the lineage is empty.</param>
-public readonly record struct HistoryPosition(Guid Origin, Term MetadataTerm, long Length, long Latest);
+public readonly record struct MetadataHistoryId(Guid Origin, Term MetadataTerm, long Length, long Latest);
 
 /// <summary>Decides whether a peer with this broker's cluster id also shares its history. Must not block.</summary>
 public interface IHistoryCheck
 {
     /// <summary>This broker's current position.</summary>
-    HistoryPosition Position { get; }
+    MetadataHistoryId Position { get; }
 
     /// <summary>Returns the reason to reject the peer and the remedy, or null to accept the peer.</summary>
     /// <param name="peer">The peer.</param>
     /// <param name="position">The peer's position; null if the peer runs a release that sends none.</param>
-    string? Check(NodeId peer, HistoryPosition? position);
+    string? Check(NodeId peer, MetadataHistoryId? position);
 }

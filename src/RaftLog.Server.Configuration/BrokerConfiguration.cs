@@ -140,7 +140,7 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
 
     private static BrokerConfiguration Bind(
         ConfigKey<BrokerOptions>[] keys,
-        RawNode tree,
+        ConfigNode tree,
         ConfigErrors errors,
         KafkaVariables? kafka = null
     )

@@ -52,7 +52,7 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
     public bool IsRequired { get; init; }
 
     /// <summary>Binds the configured value. If it is invalid, reports an error and keeps the default.</summary>
-    public abstract void Bind(TOwner owner, RawNode node, string path, ConfigErrors errors);
+    public abstract void Bind(TOwner owner, ConfigNode node, string path, ConfigErrors errors);
 
     /// <summary>Reports out-of-bounds values in an object built in code.</summary>
     public abstract void Check(TOwner owner, string path, ConfigErrors errors);
@@ -76,7 +76,7 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
     public static void BindAll(
         IReadOnlyList<ConfigKey<TOwner>> keys,
         TOwner owner,
-        RawNode mapping,
+        ConfigNode mapping,
         string path,
         ConfigErrors errors
     )
@@ -109,7 +109,7 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
     /// True if a key follows a password, and so may be part of it. In <c>{ password: a,b }</c>, YAML reads the rest of
     /// the password as a key.
     /// </summary>
-    private static bool FollowsPassword(RawNode mapping, RawNode child) =>
+    private static bool FollowsPassword(ConfigNode mapping, ConfigNode child) =>
         mapping.Children.GetValueOrDefault("password")?.Origin is { Source: OriginKind.File } password
         && child.Origin.Source == OriginKind.File
         && child.Origin.Line == password.Line
@@ -150,7 +150,7 @@ internal sealed class ValueKey<TOwner, TValue>(
 {
     public override KeyShape Shape => KeyShape.Value;
 
-    public override void Bind(TOwner owner, RawNode node, string path, ConfigErrors errors)
+    public override void Bind(TOwner owner, ConfigNode node, string path, ConfigErrors errors)
     {
         switch (node.Kind)
         {
@@ -208,7 +208,7 @@ internal sealed class SectionKey<TOwner, TSection>(
 
     public override IReadOnlyList<ConfigKey> Children => keys;
 
-    public override void Bind(TOwner owner, RawNode node, string path, ConfigErrors errors)
+    public override void Bind(TOwner owner, ConfigNode node, string path, ConfigErrors errors)
     {
         if (node.Kind == RawKind.Null)
             return;
@@ -265,7 +265,7 @@ internal sealed class ListKey<TOwner, TItem>(
     /// <summary>Parses the whole list from one string; null if the list has no such form.</summary>
     public Func<string, (List<TItem>? Items, string Problem)>? ReadText { get; init; }
 
-    public override void Bind(TOwner owner, RawNode node, string path, ConfigErrors errors)
+    public override void Bind(TOwner owner, ConfigNode node, string path, ConfigErrors errors)
     {
         switch (node.Kind)
         {
@@ -317,7 +317,7 @@ internal sealed class ListKey<TOwner, TItem>(
         }
     }
 
-    private void BindItems(List<TItem> list, RawNode node, string path, ConfigErrors errors)
+    private void BindItems(List<TItem> list, ConfigNode node, string path, ConfigErrors errors)
     {
         if (node.Items.Count < ItemsMin)
             errors.Add(node.Origin, path, $"needs at least {ItemsMin} item");
@@ -362,7 +362,7 @@ internal sealed class NotSupportedKey<TOwner>(string name, string reason) : Conf
 {
     public override KeyShape Shape => KeyShape.NotSupported;
 
-    public override void Bind(TOwner owner, RawNode node, string path, ConfigErrors errors) =>
+    public override void Bind(TOwner owner, ConfigNode node, string path, ConfigErrors errors) =>
         errors.Add(node.Origin, path, "unknown key; " + Doc);
 
     public override void Check(TOwner owner, string path, ConfigErrors errors)

@@ -9,7 +9,7 @@ internal sealed class EnumListKey<TOwner, T>(string name, OneOf<T> word, Func<TO
 {
     public override KeyShape Shape => KeyShape.Words;
 
-    public override void Bind(TOwner owner, RawNode node, string path, ConfigErrors errors)
+    public override void Bind(TOwner owner, ConfigNode node, string path, ConfigErrors errors)
     {
         if (node.Kind == RawKind.Null)
             return;

@@ -27,7 +27,7 @@ internal sealed class KafkaConfigsKey(
 
     public override KeyShape Shape => KeyShape.KafkaConfigs;
 
-    public override void Bind(BrokerOptions owner, RawNode node, string path, ConfigErrors errors)
+    public override void Bind(BrokerOptions owner, ConfigNode node, string path, ConfigErrors errors)
     {
         if (node.Kind == RawKind.Null)
             return;
@@ -78,7 +78,7 @@ internal sealed class KafkaConfigsKey(
             visit(Join(path, config), value);
     }
 
-    private void BindConfig(BrokerOptions owner, string config, RawNode child, string path, ConfigErrors errors)
+    private void BindConfig(BrokerOptions owner, string config, ConfigNode child, string path, ConfigErrors errors)
     {
         var value = Units.WithoutUnit(config, child.Text);
         if (ProblemWith(config, value) is { } problem)

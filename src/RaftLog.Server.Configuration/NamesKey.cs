@@ -8,7 +8,7 @@ internal sealed class NamesKey<TOwner>(string name, Func<TOwner, List<string>> g
 {
     public override KeyShape Shape => KeyShape.Words;
 
-    public override void Bind(TOwner owner, RawNode node, string path, ConfigErrors errors)
+    public override void Bind(TOwner owner, ConfigNode node, string path, ConfigErrors errors)
     {
         if (node.Kind == RawKind.Null)
             return;

@@ -11,10 +11,10 @@ internal static class NodeIdPlaceholder
     /// <summary>
     /// Fills in the placeholder everywhere below <paramref name="tree"/>, except in <c>node.id</c> itself.
     /// </summary>
-    public static void Fill(RawNode tree)
+    public static void Fill(ConfigNode tree)
     {
         var id = new NodeOptions().Id.ToString(System.Globalization.CultureInfo.InvariantCulture);
-        RawNode? own = null;
+        ConfigNode? own = null;
         if (
             tree.Children.TryGetValue("node", out var node)
             && node.Children.TryGetValue("id", out own)
@@ -24,7 +24,7 @@ internal static class NodeIdPlaceholder
         Fill(tree, own, id);
     }
 
-    private static void Fill(RawNode parent, RawNode? own, string id)
+    private static void Fill(ConfigNode parent, ConfigNode? own, string id)
     {
         foreach (var name in parent.Children.Keys.ToList())
             parent.Children[name] = Filled(parent.Children[name], own, id);
@@ -32,7 +32,7 @@ internal static class NodeIdPlaceholder
             parent.Items[index] = Filled(parent.Items[index], own, id);
     }
 
-    private static RawNode Filled(RawNode node, RawNode? own, string id)
+    private static ConfigNode Filled(ConfigNode node, ConfigNode? own, string id)
     {
         if (node.Kind != RawKind.Scalar)
         {
@@ -41,6 +41,6 @@ internal static class NodeIdPlaceholder
         }
 
         var isPlain = ReferenceEquals(node, own) || !node.Text.Contains(Text, StringComparison.Ordinal);
-        return isPlain ? node : RawNode.Scalar(node.Origin, node.Text.Replace(Text, id, StringComparison.Ordinal));
+        return isPlain ? node : ConfigNode.Scalar(node.Origin, node.Text.Replace(Text, id, StringComparison.Ordinal));
     }
 }

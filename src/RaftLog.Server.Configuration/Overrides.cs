@@ -3,12 +3,12 @@ using System.Globalization;
 namespace RaftLog.Server.Configuration;
 
 /// <summary>Applies environment and command-line overrides on top of the file's values.</summary>
-internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, ConfigErrors errors)
+internal sealed class Overrides(IReadOnlyList<ConfigKey> root, ConfigNode tree, ConfigErrors errors)
 {
     private const string Prefix = VariableNames.Product + VariableNames.Separator;
 
     private readonly HashSet<string> _applied = new(StringComparer.Ordinal);
-    private readonly List<(RawNode Value, string Meant)> _misspelt = [];
+    private readonly List<(ConfigNode Value, string Meant)> _misspelt = [];
 
     /// <summary>Applies every variable that starts with <c>RAFTLOG__</c>. Names are case-insensitive.</summary>
     public void ApplyEnvironment(IEnumerable<KeyValuePair<string, string>> variables)
@@ -25,11 +25,11 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
             {
                 // Kubernetes sets RAFTLOG_ADMIN_PORT=tcp://10.0.0.1:9644 for a service that is called raftlog-admin.
                 if (!value.Contains("://", StringComparison.Ordinal))
-                    _misspelt.Add((RawNode.Override(origin, value), intended));
+                    _misspelt.Add((ConfigNode.Override(origin, value), intended));
             }
             else if (segments.Length > 0)
             {
-                Apply(segments, RawNode.Override(origin, value), isEnvironment: true);
+                Apply(segments, ConfigNode.Override(origin, value), isEnvironment: true);
             }
         }
     }
@@ -47,7 +47,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
             else
                 Apply(
                     setting[..equals].Split('.'),
-                    RawNode.Override(origin, setting[(equals + 1)..]),
+                    ConfigNode.Override(origin, setting[(equals + 1)..]),
                     isEnvironment: false
                 );
         }
@@ -55,7 +55,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
 
     /// <summary>Applies one value that was translated from another setting at <paramref name="origin"/>.</summary>
     public void Apply(string key, string value, ConfigOrigin origin) =>
-        Apply(key.Split('.'), RawNode.Scalar(origin, value), isEnvironment: false);
+        Apply(key.Split('.'), ConfigNode.Scalar(origin, value), isEnvironment: false);
 
     /// <summary>
     /// Applies a section of an application's configuration. Its keys are colon-separated and case-insensitive.
@@ -66,7 +66,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         foreach (var (key, value) in keys)
         {
             var origin = new ConfigOrigin(OriginKind.Environment, ++order, 0, $"{section}:{key}");
-            Apply(key.Split(':'), RawNode.Override(origin, value), isEnvironment: true);
+            Apply(key.Split(':'), ConfigNode.Override(origin, value), isEnvironment: true);
         }
     }
 
@@ -106,7 +106,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
     /// Looks up an environment variable's name, without the prefix, in the configuration tree. Returns null if that
     /// setting is absent.
     /// </summary>
-    private RawNode? Find(string key)
+    private ConfigNode? Find(string key)
     {
         var node = tree;
         foreach (var segment in key.Split(VariableNames.Separator))
@@ -129,7 +129,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
     /// <summary>
     /// Walks the key table and the tree one path segment at a time, and stores the value at the last segment.
     /// </summary>
-    private void Apply(string[] segments, RawNode value, bool isEnvironment)
+    private void Apply(string[] segments, ConfigNode value, bool isEnvironment)
     {
         _applied.Add(VariableNames.Normalize(string.Concat(segments)));
         var keys = root;
@@ -217,7 +217,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         return isNumber && !isLast;
     }
 
-    private void Put(RawNode parent, ConfigKey key, bool isLast, string path, RawNode value)
+    private void Put(ConfigNode parent, ConfigKey key, bool isLast, string path, ConfigNode value)
     {
         // An override also replaces a value that the file sets under the key's alias.
         if (key.Alias is { } alias)
@@ -233,7 +233,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
     /// <summary>
     /// Returns the child section or list, creating it if missing. A node of the wrong kind is reported and replaced.
     /// </summary>
-    private RawNode Enter(RawNode parent, string name, RawKind kind, string path, ConfigOrigin origin)
+    private ConfigNode Enter(ConfigNode parent, string name, RawKind kind, string path, ConfigOrigin origin)
     {
         parent.Children.TryGetValue(name, out var child);
         var entered = Usable(child, kind, path, origin);
@@ -241,7 +241,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         return entered;
     }
 
-    private RawNode EnterItem(RawNode list, int index, string path, ConfigOrigin origin)
+    private ConfigNode EnterItem(ConfigNode list, int index, string path, ConfigOrigin origin)
     {
         list.Items.TryGetValue(index, out var child);
         var entered = Usable(child, RawKind.Mapping, path, origin);
@@ -249,7 +249,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         return entered;
     }
 
-    private RawNode Usable(RawNode? child, RawKind kind, string path, ConfigOrigin origin)
+    private ConfigNode Usable(ConfigNode? child, RawKind kind, string path, ConfigOrigin origin)
     {
         if (child?.Kind == kind)
             return child;
@@ -258,7 +258,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
             errors.Add(child.Origin, path, $"expected {kind.Describe()}, found {child.Kind.Describe()}");
         }
 
-        return kind == RawKind.List ? RawNode.List(origin) : RawNode.Mapping(origin);
+        return kind == RawKind.List ? ConfigNode.List(origin) : ConfigNode.Mapping(origin);
     }
 
     private static ConfigKey? Find(IReadOnlyList<ConfigKey> keys, string segment, bool isEnvironment) =>

@@ -16,7 +16,7 @@ internal sealed class ResourceErrors : IYamlErrors
     public bool MayBeSecret(string path) => path.Contains("password", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Returns a mapping's children. A key without a value counts as an empty mapping.</summary>
-    internal OrderedDictionary<string, RawNode> Mapping(RawNode? node, string path)
+    internal OrderedDictionary<string, ConfigNode> Mapping(ConfigNode? node, string path)
     {
         if (node is { Kind: RawKind.Scalar or RawKind.List })
             Add(node.Origin, path, $"expected a section of keys, found {node.Kind.Describe()}");
@@ -24,7 +24,7 @@ internal sealed class ResourceErrors : IYamlErrors
     }
 
     /// <summary>Like <see cref="Mapping"/>, for a fixed set of keys.</summary>
-    internal OrderedDictionary<string, RawNode> Fields(RawNode node, string path, params string[] keys)
+    internal OrderedDictionary<string, ConfigNode> Fields(ConfigNode node, string path, params string[] keys)
     {
         var children = Mapping(node, path);
         foreach (var (key, child) in children.Where(each => !keys.Contains(each.Key)))
@@ -40,7 +40,7 @@ internal sealed class ResourceErrors : IYamlErrors
         return children;
     }
 
-    internal IEnumerable<(RawNode Node, string Path)> Items(RawNode node, string path)
+    internal IEnumerable<(ConfigNode Node, string Path)> Items(ConfigNode node, string path)
     {
         if (node.Kind != RawKind.List)
             Add(node.Origin, path, $"expected a list, found {node.Kind.Describe()}");
@@ -51,7 +51,7 @@ internal sealed class ResourceErrors : IYamlErrors
     /// <param name="node">The value; null if its key is absent.</param>
     /// <param name="path">The key.</param>
     /// <param name="parse">Throws a <see cref="FormatException"/> whose message completes "must be".</param>
-    internal T? Value<T>(RawNode? node, string path, Func<string, T> parse)
+    internal T? Value<T>(ConfigNode? node, string path, Func<string, T> parse)
     {
         try
         {

@@ -72,7 +72,7 @@ internal sealed class ResourceFile
             );
     }
 
-    private ClusterResources Read(RawNode root)
+    private ClusterResources Read(ConfigNode root)
     {
         var sections = _errors.Fields(
             root,
@@ -97,7 +97,7 @@ internal sealed class ResourceFile
         };
 
         // A file that was cut off after a section's key must not prune that whole section.
-        T? Section<T>(ResourceKind kind, Func<RawNode, string, T> read)
+        T? Section<T>(ResourceKind kind, Func<ConfigNode, string, T> read)
             where T : class
         {
             var node = sections.GetValueOrDefault(KeyOf(kind));
@@ -111,7 +111,7 @@ internal sealed class ResourceFile
         }
     }
 
-    private Dictionary<string, T> ReadNamed<T>(RawNode node, string path, Func<RawNode, string, T> read)
+    private Dictionary<string, T> ReadNamed<T>(ConfigNode node, string path, Func<ConfigNode, string, T> read)
     {
         foreach (
             var (name, child) in node.Children.Where(each =>
@@ -130,7 +130,7 @@ internal sealed class ResourceFile
             .ToDictionary(static each => each.Key, each => read(each.Value, $"{path}.{each.Key}"));
     }
 
-    private Dictionary<string, string> ReadConfigs(RawNode? node, string path) =>
+    private Dictionary<string, string> ReadConfigs(ConfigNode? node, string path) =>
         _errors
             .Mapping(node, path)
             .ToDictionary(
@@ -147,7 +147,7 @@ internal sealed class ResourceFile
                             ?? ""
             );
 
-    private TopicResource ReadTopic(RawNode node, string path)
+    private TopicResource ReadTopic(ConfigNode node, string path)
     {
         var fields = _errors.Fields(node, path, "partitions", "replicationFactor", "configs");
         return new(
@@ -161,10 +161,10 @@ internal sealed class ResourceFile
         );
     }
 
-    private Dictionary<string, string> ReadGroup(RawNode node, string path) =>
+    private Dictionary<string, string> ReadGroup(ConfigNode node, string path) =>
         ReadConfigs(_errors.Fields(node, path, "configs").GetValueOrDefault("configs"), $"{path}.configs");
 
-    private UserResource ReadUser(RawNode node, string path)
+    private UserResource ReadUser(ConfigNode node, string path)
     {
         if (node.Children.Remove("password", out var password))
             _errors.Add(
@@ -193,7 +193,7 @@ internal sealed class ResourceFile
         );
     }
 
-    private AclRule ReadAcl(RawNode node, string path)
+    private AclRule ReadAcl(ConfigNode node, string path)
     {
         var fields = _errors.Fields(
             node,
@@ -234,7 +234,7 @@ internal sealed class ResourceFile
         }
     }
 
-    private Dictionary<QuotaEntity, Dictionary<string, double>> ReadQuotas(RawNode list, string listPath)
+    private Dictionary<QuotaEntity, Dictionary<string, double>> ReadQuotas(ConfigNode list, string listPath)
     {
         Dictionary<QuotaEntity, Dictionary<string, double>> quotas = [];
         foreach (var (node, path) in _errors.Items(list, listPath))
@@ -266,7 +266,7 @@ internal sealed class ResourceFile
         return quotas;
     }
 
-    private QuotaName? ReadQuotaName(RawNode? node, string path)
+    private QuotaName? ReadQuotaName(ConfigNode? node, string path)
     {
         if (node is not { Kind: RawKind.Mapping })
             return _errors.Value(node, path, static text => new QuotaName(Values.NotEmpty(text)));

@@ -22,7 +22,7 @@ public interface IAsyncRecordDeserializer<T> : IDeserializer<T>
 
     T IDeserializer<T>.Deserialize(ReadOnlySpan<byte> data, in SerializationContext context)
     {
-        using var blocking = BlockingScope.Enter();
+        using var blocking = SynchronizationContextScope.Enter();
         return DeserializeAsync(data.ToArray(), context, CancellationToken.None).AsTask().GetAwaiter().GetResult();
     }
 }

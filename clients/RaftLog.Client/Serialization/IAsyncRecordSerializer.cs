@@ -23,7 +23,7 @@ public interface IAsyncRecordSerializer<in T> : ISerializer<T>
 
     void ISerializer<T>.Serialize(T value, IBufferWriter<byte> writer, in SerializationContext context)
     {
-        using var blocking = BlockingScope.Enter();
+        using var blocking = SynchronizationContextScope.Enter();
         SerializeAsync(value, writer, context, CancellationToken.None).AsTask().GetAwaiter().GetResult();
     }
 }

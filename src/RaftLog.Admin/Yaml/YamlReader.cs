@@ -3,7 +3,7 @@ using YamlDotNet.Core.Events;
 
 namespace RaftLog.Admin.Yaml;
 
-/// <summary>Reads YAML into <see cref="RawNode"/>s from YamlDotNet's events.</summary>
+/// <summary>Reads YAML into <see cref="ConfigNode"/>s from YamlDotNet's events.</summary>
 /// <remarks>
 /// The library's document model throws on the first duplicate key. Reading events allows duplicates to be reported
 /// along with other errors. A syntax error stops parsing, but the content before it is still validated.
@@ -23,7 +23,7 @@ internal sealed class YamlReader
     private readonly string _text;
     private readonly IYamlErrors _errors;
     private readonly Parser _parser;
-    private readonly Dictionary<AnchorName, RawNode> _anchors = [];
+    private readonly Dictionary<AnchorName, ConfigNode> _anchors = [];
     private int _copies;
 
     private YamlReader(string fileName, string text, IYamlErrors errors)
@@ -38,10 +38,10 @@ internal sealed class YamlReader
     /// <param name="fileName">The file name to show in errors.</param>
     /// <param name="text">The file's text.</param>
     /// <param name="errors">Receives syntax errors and duplicate key errors.</param>
-    public static RawNode Read(string fileName, string text, IYamlErrors errors)
+    public static ConfigNode Read(string fileName, string text, IYamlErrors errors)
     {
         var reader = new YamlReader(fileName, text, errors);
-        var root = RawNode.Mapping(reader.At(Mark.Empty));
+        var root = ConfigNode.Mapping(reader.At(Mark.Empty));
         try
         {
             reader.ReadDocument(root);
@@ -77,7 +77,7 @@ internal sealed class YamlReader
         }
     }
 
-    private void ReadDocument(RawNode root)
+    private void ReadDocument(ConfigNode root)
     {
         _parser.Consume<StreamStart>();
         if (!_parser.TryConsume<DocumentStart>(out _))
@@ -99,7 +99,7 @@ internal sealed class YamlReader
             _errors.Add(At(second.Start), "", "multiple YAML documents are not supported; remove the '---'");
     }
 
-    private RawNode ReadNode(ConfigOrigin origin, string path, int depth)
+    private ConfigNode ReadNode(ConfigOrigin origin, string path, int depth)
     {
         if (depth > DepthMax)
             throw new YamlException(
@@ -125,13 +125,13 @@ internal sealed class YamlReader
 
         if (_parser.TryConsume<MappingStart>(out var mapping))
         {
-            var node = RawNode.Mapping(origin);
+            var node = ConfigNode.Mapping(origin);
             ReadKeys(node, path, depth + 1);
             return Anchored(mapping.Anchor, node);
         }
 
         var sequence = _parser.Consume<SequenceStart>();
-        var list = RawNode.List(origin);
+        var list = ConfigNode.List(origin);
         for (var index = 0; !_parser.TryConsume<SequenceEnd>(out _); index++)
         {
             list.Items.Add(index, ReadNode(At(_parser.Current!.Start), Join(path, index.ToString()), depth + 1));
@@ -143,7 +143,7 @@ internal sealed class YamlReader
     /// <summary>
     /// Expands an alias as a deep copy, so that an override can change the original and the copy independently.
     /// </summary>
-    private RawNode Copy(RawNode node, ConfigOrigin origin, AnchorAlias alias, int depth)
+    private ConfigNode Copy(ConfigNode node, ConfigOrigin origin, AnchorAlias alias, int depth)
     {
         if (depth > DepthMax || ++_copies > CopiesMax + _text.Length)
             throw new YamlException(
@@ -159,9 +159,9 @@ internal sealed class YamlReader
         return copy;
     }
 
-    private void ReadKeys(RawNode mapping, string path, int depth)
+    private void ReadKeys(ConfigNode mapping, string path, int depth)
     {
-        RawNode? merged = null;
+        ConfigNode? merged = null;
         while (!_parser.TryConsume<MappingEnd>(out _))
         {
             var at = At(_parser.Current!.Start);
@@ -196,9 +196,9 @@ internal sealed class YamlReader
     /// Adds the keys of <paramref name="merged"/>, a section or a list of sections, that the mapping lacks. The first
     /// occurrence of a key wins.
     /// </summary>
-    private void Merge(RawNode mapping, RawNode merged, string path)
+    private void Merge(ConfigNode mapping, ConfigNode merged, string path)
     {
-        foreach (var section in merged.Kind == RawKind.List ? merged.Items.Values : (IEnumerable<RawNode>)[merged])
+        foreach (var section in merged.Kind == RawKind.List ? merged.Items.Values : (IEnumerable<ConfigNode>)[merged])
         {
             if (section.Kind != RawKind.Mapping)
                 _errors.Add(
@@ -211,17 +211,17 @@ internal sealed class YamlReader
         }
     }
 
-    private RawNode Anchored(AnchorName anchor, RawNode node)
+    private ConfigNode Anchored(AnchorName anchor, ConfigNode node)
     {
         if (!anchor.IsEmpty)
             _anchors[anchor] = node;
         return node;
     }
 
-    private static RawNode OfScalar(ConfigOrigin origin, Scalar scalar)
+    private static ConfigNode OfScalar(ConfigOrigin origin, Scalar scalar)
     {
         var isNull = scalar is { Style: ScalarStyle.Plain, Value: "" or "~" or "null" or "Null" or "NULL" };
-        return isNull ? RawNode.Null(origin) : RawNode.Scalar(origin, scalar.Value);
+        return isNull ? ConfigNode.Null(origin) : ConfigNode.Scalar(origin, scalar.Value);
     }
 
     private ConfigOrigin At(Mark mark) => At((int)Math.Max(1, mark.Line), (int)Math.Max(1, mark.Column));

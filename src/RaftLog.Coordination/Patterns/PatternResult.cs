@@ -18,7 +18,7 @@ public sealed record PatternResult(ImmutableArray<string> Names, string? Problem
         ArgumentNullException.ThrowIfNull(names);
         if (!PatternCompiler.TryCompile(pattern, out var states, out var problem))
             return new([], problem);
-        var matcher = new PatternMatcher(states, stepsMax);
+        var matcher = new NfaMatcher(states, stepsMax);
         var found = ImmutableArray.CreateBuilder<string>();
         foreach (var name in names)
         {

@@ -228,7 +228,7 @@ internal static class HandshakeCodec
         }
 
         /// <summary>Writes the optional fields, which earlier releases ignore.</summary>
-        internal void Trailer(long generation, HistoryPosition? history)
+        internal void Trailer(long generation, MetadataHistoryId? history)
         {
             if (generation != 0 || history is not null)
                 Int64(generation);
@@ -302,9 +302,9 @@ internal static class HandshakeCodec
         internal long GenerationOrNone() => Int64(out var generation) ? Math.Max(0, generation) : 0;
 
         /// <summary>Reads the trailing history. Returns null if it is absent, as in earlier releases.</summary>
-        internal HistoryPosition? HistoryOrNone() =>
+        internal MetadataHistoryId? HistoryOrNone() =>
             Bytes(16, out var origin) && Int32(out var term) && Int64(out var length) && Int64(out var latest)
-                ? new HistoryPosition(new Guid(origin, bigEndian: true), new Term(term), Math.Max(0, length), latest)
+                ? new MetadataHistoryId(new Guid(origin, bigEndian: true), new Term(term), Math.Max(0, length), latest)
                 : null;
 
         internal bool Versions(out PeerVersionRange versions)

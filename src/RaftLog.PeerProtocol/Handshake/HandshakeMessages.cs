@@ -23,7 +23,7 @@ internal sealed record Hello(
     NodeId Expected,
     byte[] Nonce,
     long Generation = 0,
-    HistoryPosition? History = null
+    MetadataHistoryId? History = null
 );
 
 /// <summary>
@@ -36,7 +36,7 @@ internal sealed record Challenge(
     HandshakeIdentity Self,
     byte[] Nonce,
     long LastSeenGeneration = 0,
-    HistoryPosition? History = null
+    MetadataHistoryId? History = null
 );
 
 /// <summary>A message that rejects the handshake and gives the reason.</summary>

@@ -237,7 +237,7 @@ internal sealed class PeerHandshake(
         }
     }
 
-    private HandshakeRejectedException? CheckHistory(HandshakeIdentity peer, HistoryPosition? position) =>
+    private HandshakeRejectedException? CheckHistory(HandshakeIdentity peer, MetadataHistoryId? position) =>
         peer.ClusterId is not null && history?.Check(peer.Node, position) is { } reason
             ? new HandshakeRejectedException(HandshakeRejectionCode.History, reason)
             : null;

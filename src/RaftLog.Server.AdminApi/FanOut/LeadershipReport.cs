@@ -16,7 +16,7 @@ namespace RaftLog.Server.AdminApi.FanOut;
 internal sealed record LeadershipReport(
     IReadOnlyList<int> Reachable,
     bool IsComplete,
-    IReadOnlyList<LedPartition> Led,
+    IReadOnlyList<ReportedLeadership> Led,
     IReadOnlyList<PartitionId> NotLed
 )
 {
@@ -24,7 +24,7 @@ internal sealed record LeadershipReport(
     {
         var (image, leadership) = (cluster.Image, new Leadership(cluster, partitions));
         isComplete |= cluster.Controller.IsNone;
-        List<LedPartition> led = [];
+        List<ReportedLeadership> led = [];
         List<PartitionId> notLed = [];
         foreach (var topic in image.TopicsById.Values)
         {
@@ -63,7 +63,7 @@ internal sealed record LeadershipReport(
 }
 
 /// <summary>A partition's term and ISR, according to its leader.</summary>
-internal sealed record LedPartition(PartitionId Id, int Term, IReadOnlyList<int> InSync);
+internal sealed record ReportedLeadership(PartitionId Id, int Term, IReadOnlyList<int> InSync);
 
 /// <summary>A request for a <see cref="LeadershipReport"/>.</summary>
 /// <param name="IsComplete">True if the requester's metadata is stale, so that differences would be ambiguous.</param>

@@ -20,7 +20,7 @@ internal sealed class LiveClusterState
     private readonly Leadership _leadership;
     private readonly HashSet<int> _reachable;
     private readonly Dictionary<int, LeadershipReport> _leaderships = [];
-    private readonly Dictionary<PartitionId, (int Broker, LedPartition State)> _leaders = [];
+    private readonly Dictionary<PartitionId, (int Broker, ReportedLeadership State)> _leaders = [];
     private readonly HashSet<(int Broker, PartitionId Partition)> _notLed = [];
     private LiveClusterState? _earlier;
 

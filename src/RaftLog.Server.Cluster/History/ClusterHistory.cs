@@ -31,7 +31,7 @@ internal enum HistoryRelation
 /// <param name="Lineage">The lineage that the broker knows to be committed.</param>
 internal sealed record ClusterHistory(Guid Origin, Term MetadataTerm, Lineage Lineage)
 {
-    internal HistoryPosition Position => new(Origin, MetadataTerm, Lineage.Length, Lineage.Latest);
+    internal MetadataHistoryId Position => new(Origin, MetadataTerm, Lineage.Length, Lineage.Latest);
 
     /// <summary>
     /// Hashes the random directory uuids in a bootstrap record. Every release has stored that record on every broker,
@@ -43,7 +43,7 @@ internal sealed record ClusterHistory(Guid Origin, Term MetadataTerm, Lineage Li
         return new Guid(SHA256.HashData(Encoding.ASCII.GetBytes(uuids)).AsSpan(0, 16), bigEndian: true);
     }
 
-    internal HistoryRelation Compare(HistoryPosition? position)
+    internal HistoryRelation Compare(MetadataHistoryId? position)
     {
         if (position is not { } peer)
             return Lineage.Length == 0 ? HistoryRelation.Compatible : HistoryRelation.Unidentified;

@@ -42,7 +42,7 @@ internal sealed class HistoryGuard(
     private volatile bool _hasJoined;
 
     /// <inheritdoc/>
-    public HistoryPosition Position => Own.Position;
+    public MetadataHistoryId Position => Own.Position;
 
     /// <summary>Completes when the cluster was rolled back without this broker, which must then stop.</summary>
     internal Task<BrokerStartException> Abandoned => _abandoned.Task;
@@ -114,7 +114,7 @@ internal sealed class HistoryGuard(
     }
 
     /// <inheritdoc/>
-    public string? Check(NodeId peer, HistoryPosition? position)
+    public string? Check(NodeId peer, MetadataHistoryId? position)
     {
         var relation = Own.Compare(position);
         if (relation == HistoryRelation.Behind)

@@ -11,7 +11,7 @@ namespace RaftLog.Server.Configuration.DropIn;
 internal sealed class KafkaListeners(
     KafkaEnvironment environment,
     Overrides overrides,
-    RawNode tree,
+    ConfigNode tree,
     ConfigErrors errors,
     List<string> warnings
 )
@@ -27,13 +27,13 @@ internal sealed class KafkaListeners(
     internal void Apply()
     {
         var ofControllers = environment.Take("controller.listener.names")?.Items() ?? ["CONTROLLER"];
-        var advertised = KafkaListener.ListOf(environment.Take(BrokerConfigs.AdvertisedListeners), errors);
+        var advertised = ListenerSetting.ListOf(environment.Take(BrokerConfigs.AdvertisedListeners), errors);
         var configured = environment.Take(BrokerConfigs.Listeners);
 
         // Confluent's image listens on the advertised ports if no listeners are set.
         var bound = configured is null
             ? advertised.ConvertAll(static listener => listener with { Host = "" })
-            : KafkaListener.ListOf(configured, errors);
+            : ListenerSetting.ListOf(configured, errors);
         if (errors.IsValid(""))
         {
             foreach (var unknown in advertised.Where(a => !bound.Exists(b => b.Name == a.Name)))
@@ -53,7 +53,7 @@ internal sealed class KafkaListeners(
             Apply($"listeners.{index}", listener, advertised.Find(a => a.Name == listener.Name));
     }
 
-    private void ApplyPeers(KafkaListener listener, KafkaListener? advertised)
+    private void ApplyPeers(ListenerSetting listener, ListenerSetting? advertised)
     {
         overrides.Apply("cluster.listener.address", AddressOf(listener), listener.Origin);
         overrides.Apply("cluster.listener.port", listener.PortText, listener.Origin);
@@ -66,7 +66,7 @@ internal sealed class KafkaListeners(
             SecuredControllerOrigin = origin;
     }
 
-    private void Apply(string path, KafkaListener listener, KafkaListener? advertised)
+    private void Apply(string path, ListenerSetting listener, ListenerSetting? advertised)
     {
         overrides.Apply(path + ".name", listener.Name, listener.Origin);
         overrides.Apply(path + ".address", AddressOf(listener), listener.Origin);
@@ -140,7 +140,7 @@ internal sealed class KafkaListeners(
     /// Kafka resolves a host name and binds to the result. RaftLog binds only IP addresses, so a host name means all
     /// interfaces. That is acceptable because a container has few interfaces.
     /// </summary>
-    private string AddressOf(KafkaListener listener)
+    private string AddressOf(ListenerSetting listener)
     {
         if (listener.Host.Length == 0)
             return AnyAddress;
@@ -153,7 +153,7 @@ internal sealed class KafkaListeners(
     }
 
     /// <summary>Returns the security protocol. For a listener missing from the map, its name is the protocol.</summary>
-    private (string Protocol, ConfigOrigin Origin) ProtocolOf(KafkaListener listener)
+    private (string Protocol, ConfigOrigin Origin) ProtocolOf(ListenerSetting listener)
     {
         var map = environment.Take(BrokerConfigs.ListenerSecurityProtocolMap);
         var entry = map

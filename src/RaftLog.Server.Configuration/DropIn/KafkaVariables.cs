@@ -44,7 +44,7 @@ internal sealed class KafkaVariables
     private KafkaVariables(
         KafkaEnvironment environment,
         IReadOnlyList<ConfigKey> keys,
-        RawNode tree,
+        ConfigNode tree,
         ConfigErrors errors
     )
     {
@@ -59,7 +59,7 @@ internal sealed class KafkaVariables
     internal static KafkaVariables? Apply(
         IReadOnlyList<KeyValuePair<string, string>> variables,
         IReadOnlyList<ConfigKey> keys,
-        RawNode tree,
+        ConfigNode tree,
         ConfigErrors errors
     )
     {

@@ -25,16 +25,16 @@ internal interface ICallRow<TSelf>
 /// <remarks>
 /// <code>transactional id : string | producer id : int64 | epoch : int16 | adds : bool | partitions</code>
 /// </remarks>
-internal sealed record JoinRow(
+internal sealed record AddPartitionsRow(
     string TransactionalId,
     ProducerIdentity Producer,
     bool Adds,
     IReadOnlyList<RaftGroupId> Partitions
-) : ICallRow<JoinRow>
+) : ICallRow<AddPartitionsRow>
 {
     public static PeerCallKind CallKind => PeerCallKind.JoinTransactions;
 
-    public static JoinRow Read(ref KafkaReader reader) =>
+    public static AddPartitionsRow Read(ref KafkaReader reader) =>
         new(
             reader.ReadString(flexible: false),
             new ProducerIdentity(reader.ReadInt64(), reader.ReadInt16()),

@@ -24,7 +24,7 @@ internal sealed class TransactionService : IDisposable
     private readonly CoordinatorServices _services;
     private readonly Leadership _leadership;
     private readonly TimeProvider _time;
-    private readonly BatchedCalls<JoinRow> _joins;
+    private readonly BatchedCalls<AddPartitionsRow> _joins;
 
     /// <param name="services">The coordinator dependencies.</param>
     /// <param name="groups">The group coordinator, which appends markers to <c>__consumer_offsets</c>.</param>
@@ -41,7 +41,7 @@ internal sealed class TransactionService : IDisposable
     {
         (_services, _time) = (services, time);
         _leadership = new Leadership(services.Cluster, services.Partitions);
-        _joins = new BatchedCalls<JoinRow>(services.Cluster.SelfId, peers, time, JoinLocallyAsync);
+        _joins = new BatchedCalls<AddPartitionsRow>(services.Cluster.SelfId, peers, time, JoinLocallyAsync);
         Markers = new MarkerDelivery(services, groups, peers, time, metrics);
         Coordinator = new TransactionCoordinator(services, Markers, metrics);
         metrics.ReadFrom(Coordinator.SampleAsync);
@@ -93,7 +93,7 @@ internal sealed class TransactionService : IDisposable
             groups.Add(group);
         }
 
-        var row = new JoinRow(transactionalId, new ProducerIdentity(producerId, producerEpoch), adds, groups);
+        var row = new AddPartitionsRow(transactionalId, new ProducerIdentity(producerId, producerEpoch), adds, groups);
         for (var backoff = new LeaderRetryBackoff(_time); backoff.Elapsed < JoinTimeout; await backoff.WaitAsync())
         {
             if (!Coordinator.TryLocate(transactionalId, out var coordinatorPartition))
@@ -118,7 +118,7 @@ internal sealed class TransactionService : IDisposable
     /// Transactions store partitions by name. The coordinator must know the topic ids first, or it might send markers
     /// to deleted topics with the same names.
     /// </summary>
-    private async Task<ErrorCode> JoinLocallyAsync(JoinRow row)
+    private async Task<ErrorCode> JoinLocallyAsync(AddPartitionsRow row)
     {
         var image = _services.Cluster.Image;
         var names = new List<TopicPartition>(row.Partitions.Count);

@@ -45,7 +45,7 @@ internal sealed class PartitionCopy(
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(2);
 
-    private readonly MissingMarkers _markers = new(local.Mirror, source, services.Time);
+    private readonly MarkerlessCommits _markers = new(local.Mirror, source, services.Time);
     private MirrorPosition _position = new(Term.None, Offset.Zero, Offset.Zero, MirrorState.None, default);
     private Offset _sourceStart;
     private (long At, TimeSpan Delay) _retry;

@@ -18,7 +18,7 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
     private readonly Dictionary<string, MemoryFile> _files = new(StringComparer.Ordinal);
     private readonly HashSet<string> _directories = new(StringComparer.Ordinal) { "" };
     private readonly HashSet<string> _locks = new(StringComparer.Ordinal);
-    private readonly MemoryBudget _budget = new(capacityBytes);
+    private readonly MemoryDiskSpace _budget = new(capacityBytes);
     private bool _isOff;
 
     /// <summary>

@@ -13,7 +13,7 @@ namespace RaftLog.Storage.Disks;
 /// change to its fsynced bytes. Appends into preallocated space also cause a copy. The copies do not count against the
 /// budget.
 /// </param>
-internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
+internal sealed class MemoryFile(MemoryDiskSpace budget, bool keepsSynced)
 {
     public const int BlockBytes = 16 * 1024;
 
@@ -52,7 +52,7 @@ internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
 
     /// <summary>Moves the last synced contents to a new file. All later I/O on this file fails.</summary>
     /// <param name="survivors">The budget for the returned file.</param>
-    public MemoryFile CutPower(MemoryBudget survivors)
+    public MemoryFile CutPower(MemoryDiskSpace survivors)
     {
         lock (_gate)
         {

@@ -81,7 +81,7 @@ public class HandshakeGoldenTests
     [Fact]
     public void The_history_follows_the_generation_even_if_that_is_zero()
     {
-        var position = new HistoryPosition(IncarnationJ, new Term(3), Length: 258, Latest: -2);
+        var position = new MetadataHistoryId(IncarnationJ, new Term(3), Length: 258, Latest: -2);
         var hello = HandshakeCodec.Encode(Hello with { History = position });
         var challenge = HandshakeCodec.Encode(Challenge with { History = position });
 

@@ -266,9 +266,9 @@ public class HandshakeMatrixTests
 
     private sealed class RejectsShorter(long length) : IHistoryCheck
     {
-        public HistoryPosition Position => new(Guid.Empty, Term.Zero, length, Latest: 0);
+        public MetadataHistoryId Position => new(Guid.Empty, Term.Zero, length, Latest: 0);
 
-        public string? Check(NodeId peer, HistoryPosition? position) =>
+        public string? Check(NodeId peer, MetadataHistoryId? position) =>
             position is not { } given ? $"node {peer} has no history"
             : given.Length < length ? $"node {peer} has length {given.Length}"
             : null;

@@ -64,7 +64,7 @@ public class ConfigurationReferenceTests
         });
     }
 
-    private static bool IsShown(RawNode node, string path)
+    private static bool IsShown(ConfigNode node, string path)
     {
         foreach (var segment in path.Split('.'))
         {

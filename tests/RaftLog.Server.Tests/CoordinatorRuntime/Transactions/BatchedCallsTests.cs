@@ -49,7 +49,7 @@ public sealed class BatchedCallsTests
     public async Task Rows_beyond_the_in_flight_limit_share_a_call_and_get_separate_responses()
     {
         var gate = new TaskCompletionSource();
-        var calls = Connect<JoinRow>(async row =>
+        var calls = Connect<AddPartitionsRow>(async row =>
         {
             await gate.Task;
             return (ErrorCode)row.Producer.Id;
@@ -59,13 +59,13 @@ public sealed class BatchedCallsTests
         gate.SetResult();
 
         Assert.Equal(Enumerable.Range(0, 100), (await Task.WhenAll(asked)).Select(static error => (int)error));
-        Assert.Equal(BatchedCalls<JoinRow>.CallsMax + 1, _requests.Count);
+        Assert.Equal(BatchedCalls<AddPartitionsRow>.CallsMax + 1, _requests.Count);
     }
 
     [Fact]
     public async Task A_row_that_never_completes_times_out()
     {
-        var asked = Connect<JoinRow>(static _ => new TaskCompletionSource<ErrorCode>().Task)
+        var asked = Connect<AddPartitionsRow>(static _ => new TaskCompletionSource<ErrorCode>().Task)
             .SubmitAsync(Other, Join(1));
 
         _time.Advance(TimeSpan.FromSeconds(3));
@@ -76,18 +76,18 @@ public sealed class BatchedCallsTests
     [Fact]
     public async Task Calls_that_fail_make_room_for_the_next()
     {
-        var calls = new BatchedCalls<JoinRow>(
+        var calls = new BatchedCalls<AddPartitionsRow>(
             Asker.Node,
             new FakePeerCalls(static (_, _, _) => throw new PeerCallException("gone")),
             _time,
             static _ => Task.FromResult(ErrorCode.None)
         );
 
-        for (var i = 0; i <= BatchedCalls<JoinRow>.CallsMax; i++)
+        for (var i = 0; i <= BatchedCalls<AddPartitionsRow>.CallsMax; i++)
             Assert.Equal(ErrorCode.BrokerNotAvailable, await calls.SubmitAsync(Other, Join(i)));
     }
 
-    private static JoinRow Join(long producerId) => new("tx", new(producerId, 3), Adds: true, Partitions);
+    private static AddPartitionsRow Join(long producerId) => new("tx", new(producerId, 3), Adds: true, Partitions);
 
     /// <summary>Asserts that the row round-trips, and that truncated bytes are rejected.</summary>
     private async Task AssertBytesAsync<TRow>(TRow row, string hex, Func<TRow, TRow> comparable)

@@ -8,7 +8,7 @@ namespace RaftLog.Server.Configuration.DropIn;
 /// <param name="Host">The host as written, including the brackets of an IPv6 address; may be empty.</param>
 /// <param name="Port">The port.</param>
 /// <param name="Origin">The variable that defines the listener.</param>
-internal sealed record KafkaListener(string Name, string Host, ushort Port, ConfigOrigin Origin)
+internal sealed record ListenerSetting(string Name, string Host, ushort Port, ConfigOrigin Origin)
 {
     private const string Separator = "://";
 
@@ -18,9 +18,9 @@ internal sealed record KafkaListener(string Name, string Host, ushort Port, Conf
     internal string AdvertisedAddress => $"{(Host.Length > 0 ? Host : Dns.GetHostName())}:{PortText}";
 
     /// <summary>Parses a variable's items. Invalid items are reported and skipped.</summary>
-    internal static List<KafkaListener> ListOf(KafkaVariable? variable, ConfigErrors errors)
+    internal static List<ListenerSetting> ListOf(KafkaVariable? variable, ConfigErrors errors)
     {
-        List<KafkaListener> listeners = [];
+        List<ListenerSetting> listeners = [];
         if (variable is null)
             return listeners;
         foreach (var item in variable.Items())

@@ -1,7 +1,7 @@
 namespace RaftLog.Storage.Disks;
 
 /// <summary>Tracks the used and free bytes of a <see cref="MemoryDisk"/>. Thread-safe.</summary>
-internal sealed class MemoryBudget(long capacityBytes)
+internal sealed class MemoryDiskSpace(long capacityBytes)
 {
     private long _used;
 

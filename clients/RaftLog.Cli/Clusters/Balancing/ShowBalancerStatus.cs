@@ -3,7 +3,7 @@ using RaftLog.Cli.Status;
 namespace RaftLog.Cli.Clusters.Balancing;
 
 /// <summary><c>raftlog cluster balancer status</c></summary>
-internal sealed class BalancerShow()
+internal sealed class ShowBalancerStatus()
     : Verb(
         "status",
         "Show the balancer's current activity or obstacle, and its settings.",

@@ -11,7 +11,7 @@ namespace RaftLog.Server.Mirroring.Copying;
 /// end between a transaction's records and its marker. An abort cannot be stored without an offset for its marker, so
 /// the transactions stay open while one of them is aborted. Not thread-safe.
 /// </summary>
-internal sealed class MissingMarkers(PartitionMirror local, SourcePartition source, TimeProvider time)
+internal sealed class MarkerlessCommits(PartitionMirror local, SourcePartition source, TimeProvider time)
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromMinutes(1);

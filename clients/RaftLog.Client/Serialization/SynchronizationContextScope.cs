@@ -4,11 +4,11 @@ namespace RaftLog.Client.Serialization;
 /// Removes the thread's synchronization context while the thread blocks on a task. A continuation that was posted there
 /// would deadlock.
 /// </summary>
-internal readonly struct BlockingScope(SynchronizationContext? previous) : IDisposable
+internal readonly struct SynchronizationContextScope(SynchronizationContext? previous) : IDisposable
 {
-    internal static BlockingScope Enter()
+    internal static SynchronizationContextScope Enter()
     {
-        var scope = new BlockingScope(SynchronizationContext.Current);
+        var scope = new SynchronizationContextScope(SynchronizationContext.Current);
         SynchronizationContext.SetSynchronizationContext(null);
         return scope;
     }

@@ -7,7 +7,7 @@ namespace RaftLog.Coordination.Patterns;
 /// .NET's non-backtracking engine caches DFA states, which takes hundreds of megabytes for some short patterns. This
 /// matcher allocates nothing per name.
 /// </remarks>
-internal sealed class PatternMatcher(PatternState[] states, long stepsMax)
+internal sealed class NfaMatcher(PatternState[] states, long stepsMax)
 {
     private readonly long[] _reachedInGeneration = new long[states.Length];
     private Stack<int> _current = new();

@@ -1,9 +1,9 @@
 namespace RaftLog.Admin.Yaml;
 
 /// <summary>An untyped configuration node (scalar, mapping or list) with its source location.</summary>
-internal sealed class RawNode
+internal sealed class ConfigNode
 {
-    private RawNode(RawKind kind, ConfigOrigin origin, string text)
+    private ConfigNode(RawKind kind, ConfigOrigin origin, string text)
     {
         Kind = kind;
         Origin = origin;
@@ -18,26 +18,26 @@ internal sealed class RawNode
     public string Text { get; }
 
     /// <summary>The keys of a mapping, in the order written.</summary>
-    public OrderedDictionary<string, RawNode> Children { get; } = new(StringComparer.Ordinal);
+    public OrderedDictionary<string, ConfigNode> Children { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The items of a list by index; overrides may leave gaps, which the binder reports.</summary>
-    public SortedDictionary<int, RawNode> Items { get; } = [];
+    public SortedDictionary<int, ConfigNode> Items { get; } = [];
 
     /// <summary>Returns a copy with the same kind and text, but no children.</summary>
-    public RawNode WithoutContent(ConfigOrigin origin) => new(Kind, origin, Text);
+    public ConfigNode WithoutContent(ConfigOrigin origin) => new(Kind, origin, Text);
 
-    public static RawNode Null(ConfigOrigin origin) => new(RawKind.Null, origin, "");
+    public static ConfigNode Null(ConfigOrigin origin) => new(RawKind.Null, origin, "");
 
-    public static RawNode Scalar(ConfigOrigin origin, string text) => new(RawKind.Scalar, origin, text);
+    public static ConfigNode Scalar(ConfigOrigin origin, string text) => new(RawKind.Scalar, origin, text);
 
-    public static RawNode Mapping(ConfigOrigin origin) => new(RawKind.Mapping, origin, "");
+    public static ConfigNode Mapping(ConfigOrigin origin) => new(RawKind.Mapping, origin, "");
 
-    public static RawNode List(ConfigOrigin origin) => new(RawKind.List, origin, "");
+    public static ConfigNode List(ConfigOrigin origin) => new(RawKind.List, origin, "");
 
     /// <summary>
     /// Creates a node for an environment or command-line value. An empty string and <c>null</c> both mean null.
     /// </summary>
-    public static RawNode Override(ConfigOrigin origin, string text) =>
+    public static ConfigNode Override(ConfigOrigin origin, string text) =>
         text.Length == 0 || text == "null" ? Null(origin) : Scalar(origin, text);
 }
 
