@@ -9,7 +9,6 @@ namespace RaftLog.Net;
 /// prevent a deadlock among holders of partial frames, one holder at a time may exceed the limit. The total is
 /// therefore at most the limit plus one holder's maximum. Thread-safe.
 /// </remarks>
-/// <param name="bytesMax">The limit.</param>
 public sealed class ByteBudget(long bytesMax)
 {
     private readonly Lock _lock = new();

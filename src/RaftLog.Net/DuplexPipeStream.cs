@@ -3,7 +3,6 @@ using System.IO.Pipelines;
 namespace RaftLog.Net;
 
 /// <summary>Adapts a duplex pipe to the stream that <c>SslStream</c> requires. Asynchronous use only.</summary>
-/// <param name="transport">The pipes.</param>
 public sealed class DuplexPipeStream(IDuplexPipe transport) : Stream
 {
     private readonly Stream _input = transport.Input.AsStream(leaveOpen: true);

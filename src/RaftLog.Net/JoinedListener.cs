@@ -11,10 +11,8 @@ internal sealed class JoinedListener(IReadOnlyList<IConnectionListener> listener
 {
     private readonly List<Source> _open = [.. listeners.Select(static l => new Source(l))];
 
-    /// <inheritdoc/>
     public EndPoint EndPoint => listeners[0].EndPoint;
 
-    /// <inheritdoc/>
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
     {
         while (_open.Count > 0)
@@ -37,14 +35,12 @@ internal sealed class JoinedListener(IReadOnlyList<IConnectionListener> listener
         return null;
     }
 
-    /// <inheritdoc/>
     public async ValueTask UnbindAsync(CancellationToken cancellationToken = default)
     {
         foreach (var listener in listeners)
             await listener.UnbindAsync(cancellationToken);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         foreach (var listener in listeners)

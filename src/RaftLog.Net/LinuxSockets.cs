@@ -38,7 +38,6 @@ public static partial class LinuxSockets
             : 0;
 
     /// <summary>Receives without waiting. Returns 0 at the end of the stream and after an error. Linux only.</summary>
-    /// <param name="socket">The connection.</param>
     /// <param name="buffer">Not empty.</param>
     /// <param name="error">The error number, which the kernel reports only once; 0 after a success.</param>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>

@@ -4,7 +4,6 @@ using System.Net.Sockets;
 namespace RaftLog.Net;
 
 /// <summary>Thrown when binding or listening on an address fails.</summary>
-/// <param name="address">The address.</param>
 /// <param name="cause">The socket error.</param>
 public sealed class ListenException(IPEndPoint address, SocketException cause)
     : IOException($"{address}: {cause.Message}", cause)

@@ -25,7 +25,6 @@ public interface IPeerReceiver
     void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in QuiescePoint point);
 
     /// <summary>Reports that messages to a broker were dropped, or that a connection to that broker broke.</summary>
-    /// <param name="peer">The broker.</param>
     /// <param name="isDisconnected">True if no connection for heartbeats is left, as after the broker's death.</param>
     void PeerUnreachable(NodeId peer, bool isDisconnected);
 }

@@ -6,7 +6,6 @@ namespace RaftLog.PeerProtocol;
 /// The state of the connections to one broker, for metrics and administration. Counters are cumulative since this
 /// process started.
 /// </summary>
-/// <param name="Node">The broker.</param>
 /// <param name="Address">The address of the broker's peer listener.</param>
 public sealed record PeerStatus(NodeId Node, PeerAddress Address)
 {

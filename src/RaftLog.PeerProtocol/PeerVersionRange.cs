@@ -4,7 +4,6 @@ namespace RaftLog.PeerProtocol;
 /// An inclusive range of peer protocol versions. Two brokers use the highest version that both support.
 /// </summary>
 /// <param name="Min">The oldest, at least 1.</param>
-/// <param name="Max">The newest.</param>
 public readonly record struct PeerVersionRange(ushort Min, ushort Max)
 {
     /// <summary>The versions that this build supports.</summary>

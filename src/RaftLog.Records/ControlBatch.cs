@@ -51,7 +51,6 @@ public static class ControlBatch
     /// malformed.
     /// </summary>
     /// <param name="batch">One whole batch whose frame has been checked.</param>
-    /// <param name="marker">The marker.</param>
     public static bool TryRead(ReadOnlySpan<byte> batch, out TransactionMarker marker)
     {
         marker = default;

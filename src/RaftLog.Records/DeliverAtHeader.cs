@@ -25,7 +25,6 @@ public static class DeliverAtHeader
     ];
 
     /// <summary>Reads the record's last such header. Returns false if its value is malformed.</summary>
-    /// <param name="record">The record.</param>
     /// <param name="dueMs">The due time in Unix ms; 0 if the header is missing or malformed.</param>
     public static bool TryRead(scoped in RecordView record, out long dueMs)
     {

@@ -239,7 +239,6 @@ public sealed class ReplicationHost : IDisposable
     /// opens, the producer's later batches are rejected until the retry arrives. Look the partition up again
     /// afterwards, since it may have just opened.
     /// </summary>
-    /// <param name="id">The partition.</param>
     /// <param name="producerId">Negative for a non-idempotent producer, which is ignored.</param>
     /// <param name="producerEpoch">The producer epoch.</param>
     /// <param name="baseSequence">The batch's first sequence number.</param>
@@ -369,7 +368,6 @@ public sealed class ReplicationHost : IDisposable
     /// without this replica. The journal record is kept, since members that have not seen the removal still count this
     /// replica's votes and acknowledgements. If the replica rejoins, it starts as a refilling replica. Blocks.
     /// </summary>
-    /// <param name="id">The partition.</param>
     /// <param name="reportedIn">The term of the leader that reported the configuration.</param>
     /// <param name="excludedAt">The log index of that configuration.</param>
     /// <returns>

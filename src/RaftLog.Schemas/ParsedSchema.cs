@@ -101,7 +101,6 @@ public abstract class ParsedSchema
     }
 
     /// <summary>Converts JSON to the bytes that follow a record's schema id.</summary>
-    /// <param name="json">The value.</param>
     /// <param name="output">Receives the bytes.</param>
     /// <param name="message">The name of the Protobuf message; null for the first message.</param>
     /// <exception cref="SchemaException">The JSON is invalid or does not match the schema.</exception>

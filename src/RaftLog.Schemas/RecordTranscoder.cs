@@ -74,7 +74,6 @@ public sealed class RecordTranscoder(Func<string, Task<JsonElement?>> get)
     /// Returns a function that converts JSON to a key or value with its schema id, and throws
     /// <see cref="SchemaException"/> for JSON that does not match. Returns null if the version does not exist.
     /// </summary>
-    /// <param name="subject">The subject.</param>
     /// <param name="version">The version; null for the latest.</param>
     /// <param name="message">The name of the Protobuf message; null for the first message.</param>
     /// <exception cref="SchemaException">The registered schema cannot be parsed.</exception>

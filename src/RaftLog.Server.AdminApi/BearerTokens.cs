@@ -53,6 +53,5 @@ internal sealed class BearerTokens : IDisposable
         return (null, string.Join(", or ", problems.Distinct()));
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _owned?.Dispose();
 }

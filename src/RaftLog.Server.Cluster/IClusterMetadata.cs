@@ -81,7 +81,6 @@ internal interface IClusterMetadata
     /// </summary>
     /// <param name="before">The metadata before the change.</param>
     /// <param name="topics">The changed topics.</param>
-    /// <param name="timeout">The timeout.</param>
     Task WaitForLeadersAsync(MetadataImage before, IEnumerable<string> topics, TimeSpan timeout);
 
     /// <summary>
@@ -95,7 +94,6 @@ internal interface IClusterMetadata
     /// Creates topics that clients asked for by name and that do not exist, when <c>auto.create.topics.enable</c>
     /// allows it. Requests for the same name share one creation.
     /// </summary>
-    /// <param name="names">The topics.</param>
     /// <param name="requestedBy">The requester, for logging (<see cref="TopicChangeLogger"/>).</param>
     /// <param name="created">
     /// Optional callback for each topic that this request creates. Invoked even after the wait is cancelled.

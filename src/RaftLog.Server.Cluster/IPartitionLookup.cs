@@ -21,7 +21,6 @@ internal interface IPartitionLookup
     /// partition, so that later batches cannot overtake it. Repeat the lookup afterwards: a partition opened
     /// concurrently may have missed the rejection.
     /// </summary>
-    /// <param name="id">The partition.</param>
     /// <param name="batch">The batch's header, as received.</param>
     void RecordRejectedBatch(RaftGroupId id, in RecordBatchHeader batch);
 

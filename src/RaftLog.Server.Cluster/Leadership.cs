@@ -169,7 +169,6 @@ internal readonly record struct KnownLeader(NodeId Leader, Term Epoch)
 }
 
 /// <summary>A redirect for a client that contacted the wrong broker (KIP-951).</summary>
-/// <param name="Known">The leader.</param>
 /// <param name="Endpoint">The leader's endpoint on the client's listener.</param>
 /// <param name="Rack">The leader's rack.</param>
 internal readonly record struct LeaderHint(KnownLeader Known, BrokerEndpoint Endpoint, string? Rack);

@@ -36,7 +36,6 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
     internal LeadershipTransfers(NodeId self, IPartitionLookup partitions, IPeerCalls peers, TimeProvider time) =>
         (_self, _partitions, _peers, _time) = (self, partitions, peers, time);
 
-    /// <inheritdoc/>
     public async Task<IReadOnlyDictionary<RaftGroupId, ErrorCode>> TransferAsync(
         IReadOnlyCollection<LeadershipTransfer> transfers,
         CancellationToken cancellationToken

@@ -57,7 +57,6 @@ internal sealed class MetadataState(MetadataMachine machine) : RecordlessState
         }
     }
 
-    /// <inheritdoc/>
     public override void Replay(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
         if (entry.Kind is EntryKind.NoOp or EntryKind.Configuration or EntryKind.Gap)
@@ -68,7 +67,6 @@ internal sealed class MetadataState(MetadataMachine machine) : RecordlessState
         AddUncommitted(entry.LastIndex);
     }
 
-    /// <inheritdoc/>
     protected override void OnCommitted(LogIndex index)
     {
         MetadataImage? newest = null;
@@ -101,10 +99,8 @@ internal sealed class MetadataState(MetadataMachine machine) : RecordlessState
         }
     }
 
-    /// <inheritdoc/>
     public override void WriteSnapshot(IBufferWriter<byte> output) => machine.TakeSnapshot(output);
 
-    /// <inheritdoc/>
     public override void Restore(LogIndex lastIndex, ReadOnlySpan<byte> snapshot)
     {
         _uncommitted.Clear();

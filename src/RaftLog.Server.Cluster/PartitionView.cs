@@ -25,9 +25,7 @@ internal readonly record struct PartitionView(
 {
     /// <summary>Describes a partition for clients of <paramref name="listener"/>.</summary>
     /// <param name="leadership">Looks up the leader.</param>
-    /// <param name="image">The metadata.</param>
     /// <param name="topic">The partition's topic.</param>
-    /// <param name="partition">The partition.</param>
     /// <param name="listener">The request's listener; null for callers that will not connect to the leader.</param>
     /// <param name="version">The Metadata API version whose rules apply.</param>
     internal static PartitionView Of(

@@ -65,7 +65,6 @@ internal static class ReplicaLogsCodec
         });
 
     /// <param name="from">The responding broker, which hosts the replicas.</param>
-    /// <param name="bytes">The response.</param>
     /// <exception cref="InvalidDataException">The response is malformed.</exception>
     internal static List<ReplicaLog> DecodeResponse(NodeId from, ReadOnlyMemory<byte> bytes)
     {

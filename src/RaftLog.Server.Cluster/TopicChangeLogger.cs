@@ -10,7 +10,6 @@ namespace RaftLog.Server.Cluster;
 /// Logs topic creations, changes and deletions, with the requesting client. Only the broker that executed the request
 /// logs it.
 /// </summary>
-/// <param name="logger">The logger.</param>
 /// <param name="configs">Provides each topic's cleanup policy.</param>
 internal sealed class TopicChangeLogger(ILogger logger, ConfigLookup configs)
 {

@@ -25,14 +25,11 @@ internal delegate IReadOnlyList<ReplicaDescription> ReplicaFinder(
 /// Recovers partitions that have permanently lost their majority from the best surviving log (ADR 0013). Surveys the
 /// replicas, logs the possible data loss, runs the controller's decision and waits for the new leaders.
 /// </summary>
-/// <param name="cluster">The metadata.</param>
 /// <param name="find">Describes the local replicas.</param>
 /// <param name="hasOpenedPartitions">
 /// False while this broker is starting, when its intact replicas would seem missing or corrupt.
 /// </param>
 /// <param name="peers">The inter-broker RPC client.</param>
-/// <param name="time">The clock.</param>
-/// <param name="logger">The logger.</param>
 internal sealed class UncleanElections(
     IClusterMetadata cluster,
     ReplicaFinder find,

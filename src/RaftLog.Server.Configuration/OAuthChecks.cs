@@ -8,7 +8,6 @@ namespace RaftLog.Server.Configuration;
 /// </summary>
 internal static class OAuthChecks
 {
-    /// <param name="oauth">The section.</param>
     /// <param name="path">The section's path.</param>
     /// <param name="isUsed">True if tokens are validated with this section.</param>
     /// <param name="reason">The reason that the section is used or unused, as a clause.</param>

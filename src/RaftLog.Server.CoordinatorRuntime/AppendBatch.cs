@@ -25,10 +25,8 @@ internal sealed class AppendBatch(CoordinatorShard shard, ITransactionWriter? wr
     /// <summary>The transactional request that the records belong to; null if they are not transactional.</summary>
     internal ITransactionWriter? Writer => writer;
 
-    /// <inheritdoc/>
     internal override int Bytes => _builder.UncompressedBytes;
 
-    /// <inheritdoc/>
     internal override bool HasFailed => Outcome.Status != ProduceStatus.Ok;
 
     internal void Add(byte[] key, byte[]? value, long timestampMs) => _builder.Append(timestampMs, key, value);

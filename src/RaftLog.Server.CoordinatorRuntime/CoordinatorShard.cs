@@ -127,7 +127,6 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// </summary>
     internal void Post(HostedMachine machine, Action work) => Post(new MachineWork(machine, work));
 
-    /// <inheritdoc/>
     public void PartitionChanged(Partition partition, bool isOnlyWatcher)
     {
         // This is called on every commit, but only leadership changes matter.

@@ -1,7 +1,6 @@
 namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>A record read from an internal topic. The receiver may retain its arrays.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Value">The value; null for a tombstone.</param>
 /// <param name="TimestampMs">The time of the decision that wrote the record, in Unix ms.</param>
 /// <param name="TransactionOf">

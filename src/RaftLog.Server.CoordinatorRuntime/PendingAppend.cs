@@ -30,20 +30,16 @@ internal abstract class PendingAppend(CoordinatorShard shard) : ShardOperation, 
 
     internal void AddResponse(in CoordinatorResponse response) => _responses.Add(response);
 
-    /// <inheritdoc/>
     public void Produced(int slot, in ProduceOutcome outcome)
     {
         Outcome = outcome;
         shard.Post(this);
     }
 
-    /// <inheritdoc/>
     internal override void Execute(CoordinatorShard shard) => shard.Completed(this);
 
-    /// <inheritdoc/>
     public bool IsAwaited(int slot) => true;
 
-    /// <inheritdoc/>
     public void Paused(int slot, bool isPaused)
     {
         // A coordinator limits its own in-flight batches.

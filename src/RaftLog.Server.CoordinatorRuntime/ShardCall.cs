@@ -23,6 +23,5 @@ internal abstract class ShardCall : ShardOperation, IRequestHandle
     /// <summary>Fails the request. Called on any thread; must not block.</summary>
     internal abstract void Fail(ErrorCode error);
 
-    /// <inheritdoc/>
     internal sealed override void Execute(CoordinatorShard shard) => shard.Serve(this);
 }

@@ -82,7 +82,6 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
         }
     }
 
-    /// <inheritdoc/>
     internal override void Execute(CoordinatorShard shard) => shard.Loaded(this);
 
     private bool TryReadChunk()

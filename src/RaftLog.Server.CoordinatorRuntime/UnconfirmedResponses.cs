@@ -77,7 +77,6 @@ internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition par
                 _ = EndAsync(read);
         }
 
-        /// <inheritdoc/>
         internal override void Execute(CoordinatorShard shard) => shard.Confirmed(this);
 
         private async Task EndAsync(Task<Offset?> read) => End(await read);

@@ -14,16 +14,13 @@ internal sealed class EventHistoryLogger(ILoggerFactory inner, RecentHistory his
 {
     private const int TextCharsMax = 1000;
 
-    /// <inheritdoc/>
     public ILogger CreateLogger(string categoryName) =>
         categoryName.StartsWith("raft", StringComparison.OrdinalIgnoreCase)
             ? new Logger(inner.CreateLogger(categoryName), history)
             : inner.CreateLogger(categoryName);
 
-    /// <inheritdoc/>
     public void AddProvider(ILoggerProvider provider) => inner.AddProvider(provider);
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         // Nothing to release.

@@ -31,11 +31,9 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
     private long _suppressedCount;
     private bool _isDisposed;
 
-    /// <inheritdoc/>
     public ILogger CreateLogger(string categoryName) =>
         new Logger(this, categoryName, inner.CreateLogger(categoryName));
 
-    /// <inheritdoc/>
     public void AddProvider(ILoggerProvider provider) => inner.AddProvider(provider);
 
     /// <summary>

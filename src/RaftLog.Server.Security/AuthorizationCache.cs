@@ -59,7 +59,6 @@ internal sealed class AuthorizationCache(ImmutableSortedSet<StandardAcl> acls, s
     }
 
     /// <summary>The cache key.</summary>
-    /// <param name="Operation">The operation.</param>
     /// <param name="Resource">The kind of resource.</param>
     /// <param name="Name">The resource name; null means "at least one resource of this type".</param>
     internal readonly record struct AuthorizationKey(AclOperation Operation, AclResource Resource, string? Name)

@@ -13,7 +13,6 @@ namespace RaftLog.Server.Security;
 /// <param name="Detail">Details of this occurrence, and the fix.</param>
 internal sealed record ProtocolViolation(string What, string Detail = "") : IRepeatKeySource
 {
-    /// <inheritdoc/>
     public string RepeatName { get; private init; } = What;
 
     /// <summary>Non-TLS data on a TLS listener.</summary>
@@ -85,7 +84,6 @@ internal sealed record ProtocolViolation(string What, string Detail = "") : IRep
         };
     }
 
-    /// <inheritdoc/>
     public override string ToString() => What + Detail;
 
     private static string Plaintext(ClientIdentity client) => "; this listener uses plaintext" + Advice(client);

@@ -19,7 +19,6 @@ internal sealed partial class ReloadedSecret
     private bool _isWatchReading;
 
     /// <param name="key">The configuration key that names the file.</param>
-    /// <param name="path">The file.</param>
     /// <param name="logger">Logs changes and failed reloads.</param>
     /// <param name="lengthMin">The length of the shortest valid secret.</param>
     /// <exception cref="BrokerStartException">The file is unreadable, or its secret is too short.</exception>
@@ -57,7 +56,6 @@ internal sealed partial class ReloadedSecret
     /// <summary>
     /// Reloads the file periodically until the result is disposed, for readers that must not wait for a disk.
     /// </summary>
-    /// <param name="time">The clock.</param>
     /// <param name="reloaded">Called after each reload, on one thread at a time.</param>
     internal IDisposable Watch(TimeProvider time, Action? reloaded = null) =>
         time.CreateTimer(

@@ -14,7 +14,6 @@ internal static partial class SecretFile
 
     /// <summary>Returns the file's content without surrounding whitespace.</summary>
     /// <param name="key">The configuration key that names the file.</param>
-    /// <param name="path">The file.</param>
     /// <exception cref="BrokerStartException">The file cannot be read, or is too large for a secret.</exception>
     internal static string Read(string key, string path)
     {

@@ -26,7 +26,6 @@ internal sealed class ReplacedOffsets
     /// <summary>The share groups that read the existing topic.</summary>
     internal IReadOnlyList<string> ShareGroups => _shareGroups;
 
-    /// <param name="run">The invocation.</param>
     /// <param name="topic">The existing topic.</param>
     /// <param name="planned">The partitions that will replace it.</param>
     /// <exception cref="CliException">

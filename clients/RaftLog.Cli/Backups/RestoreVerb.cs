@@ -76,7 +76,6 @@ internal abstract class RestoreVerb : Verb
     protected string[] AcceptedOf(Invocation run) => run.Get(_accept);
 
     /// <summary>Compares the store with the restored partitions of one topic, or of all topics.</summary>
-    /// <param name="api">The routes.</param>
     /// <param name="topic">The restored topic; null for all topics.</param>
     /// <param name="accepted">The accepted partitions, by the names of the restored topics.</param>
     protected async Task CheckAsync(BackupApi api, string? topic, string[] accepted)

@@ -55,7 +55,6 @@ internal sealed class Printer : IDisposable
 
     /// <summary>Prints a list of items.</summary>
     /// <param name="kind">Identifies the result type for scripts, such as <c>TopicList</c>.</param>
-    /// <param name="rows">The items.</param>
     /// <param name="whenEmpty">The note printed to stderr instead of an empty table.</param>
     internal void List(string kind, IEnumerable<Row> rows, string whenEmpty) =>
         IgnoreBrokenPipe(() =>

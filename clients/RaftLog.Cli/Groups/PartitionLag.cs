@@ -3,7 +3,6 @@ using RaftLog.Admin;
 namespace RaftLog.Cli.Groups;
 
 /// <summary>A group's lag in one partition.</summary>
-/// <param name="Name">The partition.</param>
 /// <param name="Committed">The committed offset, or null if there is none.</param>
 /// <param name="End">The end offset, or null if no leader reported it.</param>
 /// <param name="Member">The assigned member, or null if unassigned.</param>

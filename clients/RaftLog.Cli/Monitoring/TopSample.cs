@@ -122,7 +122,6 @@ internal sealed record TopSample(
         };
     }
 
-    /// <param name="Topic">The topic.</param>
     /// <param name="Offsets">The sum of the end offsets; null if one is unknown.</param>
     /// <param name="ReadAt">The timestamp of the reading.</param>
     internal sealed record TopicEnd(TopicDescription Topic, long? Offsets, long ReadAt)

@@ -13,7 +13,6 @@ internal sealed class Row : IEnumerable<Row.Field>
     /// <param name="name">
     /// The field name in camel case, with the unit last: <c>sizeBytes</c>. The column heading is derived from it.
     /// </param>
-    /// <param name="value">The value.</param>
     /// <param name="visibility">The field's visibility in tables.</param>
     public void Add(string name, Cell value, ColumnVisibility visibility = ColumnVisibility.Always) =>
         _fields.Add(new Field(name, value, visibility));

@@ -32,7 +32,6 @@ internal sealed class WrittenRecords(string topic)
 
     internal string Progress() => $"{DisplayFormat.Count(Count, "record")} written";
 
-    /// <param name="run">The command.</param>
     /// <param name="succeeded">False if the command fails afterwards.</param>
     /// <param name="addFields">Adds the command's own fields to the machine-readable result.</param>
     internal void Print(Invocation run, bool succeeded, Action<Row> addFields)

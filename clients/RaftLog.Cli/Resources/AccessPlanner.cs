@@ -8,7 +8,6 @@ namespace RaftLog.Cli.Resources;
 /// <summary>Plans the changes of users, ACLs and quotas.</summary>
 /// <param name="plan">Receives the changes.</param>
 /// <param name="run">Provides the environment variables.</param>
-/// <param name="client">The cluster.</param>
 /// <param name="folder">The folder that password files are relative to.</param>
 internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogClient client, string folder)
 {

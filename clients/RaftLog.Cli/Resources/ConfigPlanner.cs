@@ -8,7 +8,6 @@ namespace RaftLog.Cli.Resources;
 /// Plans the changes of broker defaults, topics and group configs. The cluster validates each in advance.
 /// </summary>
 /// <param name="plan">Receives the changes.</param>
-/// <param name="admin">The cluster.</param>
 /// <param name="skipsAllRejected">
 /// True to leave out every rejected config, and not only those of other products.
 /// </param>

@@ -49,7 +49,6 @@ internal sealed class ResourceErrors : IYamlErrors
 
     /// <summary>Parses a value. Returns the default if the key is absent or the value is invalid.</summary>
     /// <param name="node">The value; null if its key is absent.</param>
-    /// <param name="path">The key.</param>
     /// <param name="parse">Throws a <see cref="FormatException"/> whose message completes "must be".</param>
     internal T? Value<T>(ConfigNode? node, string path, Func<string, T> parse)
     {

@@ -53,8 +53,6 @@ internal sealed class ResourcePlan(bool prunes)
     }
 
     /// <summary>Adds a change.</summary>
-    /// <param name="kind">The section.</param>
-    /// <param name="name">The resource.</param>
     /// <param name="action">Decides whether the change needs <c>--prune</c>.</param>
     /// <param name="subject">The resource and what happens to it, to follow the action.</param>
     /// <param name="details">The table of the affected configs, ACLs or limits.</param>

@@ -45,7 +45,6 @@ internal sealed class RegistryContents
     internal List<string> Subjects =>
         [.. Versions.Select(static each => each.Subject).Union(Configs.Keys).Union(Modes.Keys)];
 
-    /// <param name="registry">The registry.</param>
     /// <param name="skips">Selects the subjects to leave out.</param>
     /// <param name="moreSubjects">Subjects whose settings are read even if they have no version.</param>
     internal static async Task<RegistryContents> ReadAsync(

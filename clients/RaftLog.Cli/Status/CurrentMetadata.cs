@@ -27,7 +27,6 @@ internal static class CurrentMetadata
     }
 
     /// <summary>Refreshes the client's broker list until it has no broker that is down.</summary>
-    /// <param name="admin">The cluster.</param>
     /// <param name="waitsForQuorum">True to wait also while a majority of the metadata voters is unreachable.</param>
     /// <param name="ct">Cancels the wait.</param>
     /// <returns>The reason that reads may still be stale, or null.</returns>

@@ -1,7 +1,6 @@
 namespace RaftLog.Cli.Transactions;
 
 /// <summary>An open transaction in one partition. It blocks read_committed consumers there.</summary>
-/// <param name="Partition">The partition.</param>
 /// <param name="Producer">The producer that opened the transaction.</param>
 /// <param name="CoordinatorState">
 /// The coordinator's description of the transaction, or null if no coordinator lists it.

@@ -97,7 +97,6 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
         connection.Send(this);
     }
 
-    /// <inheritdoc/>
     internal override IContinuation OnResponse(Payload frame)
     {
         try
@@ -121,7 +120,6 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
         return _sender;
     }
 
-    /// <inheritdoc/>
     internal override void Fail(Problem problem, bool mayHaveArrived)
     {
         (Failure, MayHaveArrived) = (problem, mayHaveArrived);
@@ -185,7 +183,6 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
         (_bytes, HasResponse, _response) = (0, false, null);
     }
 
-    /// <inheritdoc/>
     public IEnumerator<TopicPartition> GetEnumerator() => Batches.Select(static b => b.Line.Partition).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();

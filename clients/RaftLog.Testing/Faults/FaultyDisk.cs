@@ -5,47 +5,34 @@ namespace RaftLog.Testing;
 /// <summary>A disk that can be slow or full.</summary>
 internal sealed class FaultyDisk(IDisk disk, DiskFaults faults) : IDisk
 {
-    /// <inheritdoc/>
     public IDiskFile Open(string path, DiskOpenMode mode) => new File(disk.Open(path, mode), path, faults);
 
-    /// <inheritdoc/>
     public bool FileExists(string path) => disk.FileExists(path);
 
-    /// <inheritdoc/>
     public IReadOnlyList<string> ListFiles(string directory) => disk.ListFiles(directory);
 
-    /// <inheritdoc/>
     public IReadOnlyList<string> ListDirectories(string directory) => disk.ListDirectories(directory);
 
-    /// <inheritdoc/>
     public void CreateDirectory(string directory) => disk.CreateDirectory(directory);
 
-    /// <inheritdoc/>
     public void Rename(string from, string to) => disk.Rename(from, to);
 
-    /// <inheritdoc/>
     public void DeleteFile(string path) => disk.DeleteFile(path);
 
-    /// <inheritdoc/>
     public void DeleteDirectory(string directory) => disk.DeleteDirectory(directory);
 
-    /// <inheritdoc/>
     public void SyncDirectory(string directory)
     {
         faults.Wait();
         disk.SyncDirectory(directory);
     }
 
-    /// <inheritdoc/>
     public IDisposable? TryLock(string path) => disk.TryLock(path);
 
-    /// <inheritdoc/>
     public DiskSpace GetSpace() => faults.IsFull ? disk.GetSpace() with { Free = 0 } : disk.GetSpace();
 
-    /// <inheritdoc/>
     public FileIdentity? Identify(string path) => disk.Identify(path);
 
-    /// <inheritdoc/>
     public bool ReplacesInTwoSteps => disk.ReplacesInTwoSteps;
 
     private sealed class File(IDiskFile file, string path, DiskFaults faults) : IDiskFile

@@ -47,10 +47,8 @@ internal sealed class RequestFaults : IRequestFaults
         CutOffs.HealAll();
     }
 
-    /// <inheritdoc/>
     public Task? CutOff(ApiKey api, string clientId) => CutOffs.Find(api, clientId);
 
-    /// <inheritdoc/>
     public RequestFault? Next(ApiKey api, string clientId)
     {
         if (IsSilent)

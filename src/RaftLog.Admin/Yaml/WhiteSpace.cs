@@ -32,7 +32,6 @@ internal static class WhiteSpace
     /// token.
     /// </summary>
     /// <param name="yaml">The file's text.</param>
-    /// <param name="error">The error.</param>
     /// <param name="lineRead">The line of the last successfully parsed event.</param>
     /// <returns>The position and the fix, or null if whitespace did not cause the error.</returns>
     internal static (int Line, int Column, string Problem)? CauseOf(string yaml, YamlException error, long lineRead)

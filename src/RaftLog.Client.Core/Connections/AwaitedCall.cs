@@ -14,7 +14,6 @@ internal sealed class AwaitedCall(ApiKey api, IWireMessage request)
     private Payload? _frame;
     private int _isEnded;
 
-    /// <inheritdoc/>
     internal override bool IsCompleted => Volatile.Read(ref _isEnded) != 0;
 
     /// <summary>
@@ -29,14 +28,12 @@ internal sealed class AwaitedCall(ApiKey api, IWireMessage request)
         return new ValueTask<Payload>(this, _result.Version);
     }
 
-    /// <inheritdoc/>
     internal override IContinuation OnResponse(Payload frame)
     {
         _frame = frame;
         return this;
     }
 
-    /// <inheritdoc/>
     internal override void Fail(Problem problem, bool mayHaveArrived) =>
         End(new CallFailedException(problem, mayHaveArrived));
 

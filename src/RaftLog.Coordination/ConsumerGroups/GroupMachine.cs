@@ -189,12 +189,10 @@ public sealed class GroupMachine
     /// Handles ConsumerGroupHeartbeat (KIP-848). The client must already be authorized to describe the topics.
     /// </summary>
     /// <param name="caller">The request context.</param>
-    /// <param name="request">The request.</param>
     /// <param name="lookup">
     /// Null on the first call. If the response is a <see cref="PatternLookup"/>, the host calls again with that lookup
     /// and its result.
     /// </param>
-    /// <param name="now">The time.</param>
     public GroupDecision DecideConsumerHeartbeat(
         in GroupCaller caller,
         ConsumerGroupHeartbeatRequest request,

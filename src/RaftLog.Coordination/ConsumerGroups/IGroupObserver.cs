@@ -13,13 +13,10 @@ public interface IGroupObserver
     void RebalanceCompleted(string groupId, int generation, int members);
 
     /// <summary>A new member joined, or a static member rejoined after a restart.</summary>
-    /// <param name="member">The member.</param>
     /// <param name="members">The new member count.</param>
     void MemberJoined(in MemberIdentity member, int members);
 
     /// <summary>A member left or was removed.</summary>
-    /// <param name="member">The member.</param>
-    /// <param name="departure">The reason.</param>
     /// <param name="members">The remaining member count.</param>
     void MemberLeft(in MemberIdentity member, in MemberDeparture departure, int members);
 

@@ -7,7 +7,6 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// <summary>A group's committed offset at a mirror's source.</summary>
 /// <param name="Topic">The mirrored topic.</param>
 /// <param name="TopicId">Its id in this cluster.</param>
-/// <param name="Partition">The partition.</param>
 /// <param name="Offset">The offset, capped at the copied records; <see cref="Removed"/> if the source has none.</param>
 /// <param name="Metadata">The client's metadata.</param>
 public readonly record struct MirroredOffset(string Topic, Guid TopicId, int Partition, long Offset, string Metadata)

@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>A partition, identified by topic id.</summary>
-/// <param name="TopicId">The topic.</param>
 /// <param name="Partition">The partition's number, from 0.</param>
 public readonly record struct TopicIdPartition(Guid TopicId, int Partition) : IComparable<TopicIdPartition>
 {
@@ -28,7 +27,6 @@ public readonly record struct TopicIdPartition(Guid TopicId, int Partition) : IC
 }
 
 /// <summary>Partitions of one topic.</summary>
-/// <param name="TopicId">The topic.</param>
 /// <param name="Partitions">Their numbers, ascending.</param>
 public readonly record struct TopicPartitions(Guid TopicId, List<int> Partitions);
 

@@ -21,12 +21,10 @@ public readonly record struct MetadataResult(ErrorCode Error = ErrorCode.None, s
 public readonly record struct ProducerIdBlock(ErrorCode Error, long FirstId, int Count);
 
 /// <summary>One feature of an UpdateFeatures request.</summary>
-/// <param name="Name">The feature.</param>
 /// <param name="Level">The level to finalize; 0 to disable the feature.</param>
 public readonly record struct FeatureUpdate(string Name, short Level);
 
 /// <summary>The result of one feature update.</summary>
-/// <param name="Name">The feature.</param>
 /// <param name="Error"><see cref="ErrorCode.None"/>, or why it was not changed.</param>
 /// <param name="Message">The error message; null on success.</param>
 public sealed record FeatureUpdateResult(string Name, ErrorCode Error = ErrorCode.None, string? Message = null);

@@ -24,13 +24,10 @@ public enum ConfigOperation : sbyte
 }
 
 /// <summary>One change of an IncrementalAlterConfigs request.</summary>
-/// <param name="Operation">The operation.</param>
-/// <param name="Name">The config.</param>
 /// <param name="Value">The value; ignored for <see cref="ConfigOperation.Delete"/>.</param>
 public readonly record struct ConfigAlteration(ConfigOperation Operation, string Name, string? Value);
 
 /// <summary>One resource of an IncrementalAlterConfigs request.</summary>
-/// <param name="Resource">The resource.</param>
 /// <param name="Alterations">The changes, each config once.</param>
 public sealed record ResourceAlterations(ConfigResource Resource, ImmutableArray<ConfigAlteration> Alterations);
 
@@ -38,7 +35,6 @@ public sealed record ResourceAlterations(ConfigResource Resource, ImmutableArray
 /// One resource of an AlterConfigs request, with its complete set of overrides. Omitted configs revert to their
 /// defaults.
 /// </summary>
-/// <param name="Resource">The resource.</param>
 /// <param name="Configs">The configs, each once.</param>
 public sealed record ResourceReplacement(
     ConfigResource Resource,
@@ -46,7 +42,6 @@ public sealed record ResourceReplacement(
 );
 
 /// <summary>The result of altering one resource's configs.</summary>
-/// <param name="Resource">The resource.</param>
 /// <param name="Error"><see cref="ErrorCode.None"/>, or why the resource was left unchanged.</param>
 /// <param name="Message">Kafka's error message; null on success.</param>
 public sealed record AlterConfigsResult(

@@ -9,5 +9,4 @@ namespace RaftLog.Coordination.Metadata;
 /// decision read has committed.
 /// </summary>
 /// <param name="Records">The records, in order; empty when nothing changes.</param>
-/// <param name="Result">The response.</param>
 public readonly record struct Decision<TResult>(ImmutableArray<MetadataRecord> Records, TResult Result);

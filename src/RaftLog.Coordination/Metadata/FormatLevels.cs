@@ -53,7 +53,6 @@ public static class FormatLevels
         image.Brokers.IsEmpty ? image.FormatLevel : image.Brokers.Values.Min(static broker => broker.FormatLevelMax);
 
     /// <summary>Returns an error message with the next step if the cluster is below a level; otherwise null.</summary>
-    /// <param name="image">The metadata.</param>
     /// <param name="level">The level that is needed.</param>
     /// <param name="subject">The start of the message, in the singular, such as "The schema registry".</param>
     public static string? CheckFormatLevel(this MetadataImage image, int level, string subject) =>

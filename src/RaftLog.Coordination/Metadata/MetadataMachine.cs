@@ -103,7 +103,6 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// Returns the seed brokers that should become metadata voters: those that are unfenced and were not removed by an
     /// operator.
     /// </summary>
-    /// <param name="image">The metadata.</param>
     /// <param name="seeds">The broker ids in <c>cluster.seeds</c>.</param>
     public static ImmutableSortedSet<int> FindAutoJoinVoters(MetadataImage image, ImmutableSortedSet<int> seeds) =>
         MetadataVoting.FindAutoJoinVoters(image, seeds);
@@ -209,7 +208,6 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// overrides an operator's concurrent change.
     /// </summary>
     /// <param name="planned">The image that the rows were planned from.</param>
-    /// <param name="rows">The reassignments.</param>
     public Decision<ImmutableArray<ReassignmentResult>> DecideBalance(
         MetadataImage planned,
         IEnumerable<PartitionReassignment> rows
@@ -315,7 +313,6 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     ) => QuotaAlterations.Decide(Image, alterations, validateOnly);
 
     /// <summary>Allocates <see cref="ProducerIdBlockSize"/> unique producer ids to a registered broker.</summary>
-    /// <param name="node">The broker.</param>
     /// <param name="random">A random number, which selects the cluster's first producer id.</param>
     public Decision<ProducerIdBlock> DecideAllocateProducerIds(NodeId node, ulong random) =>
         ClusterDecisions.AllocateProducerIds(Image, node, random);

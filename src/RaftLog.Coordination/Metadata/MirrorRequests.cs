@@ -10,7 +10,6 @@ namespace RaftLog.Coordination.Metadata;
 public sealed record SourceTopic(string Name, Guid Id, int Partitions, ImmutableArray<SourceConfig> Configs);
 
 /// <summary>The effective value of a topic config at a mirror's source.</summary>
-/// <param name="Name">The config.</param>
 /// <param name="Value">Its value.</param>
 /// <param name="IsOverride">True if the topic sets the config, false if it inherits a default.</param>
 public readonly record struct SourceConfig(string Name, string Value, bool IsOverride);

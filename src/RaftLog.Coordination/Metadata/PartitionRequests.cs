@@ -5,7 +5,6 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>A leader's report on one partition. The reporting broker is the leader.</summary>
-/// <param name="Group">The partition.</param>
 /// <param name="LeaderEpoch">The leader's term.</param>
 /// <param name="InSync">The ISR, including the leader.</param>
 /// <param name="Voters">
@@ -82,7 +81,6 @@ public sealed record ElectionResult(
 /// A request for a partition leader to transfer leadership. Not persisted: only the leader can start the transfer, and
 /// Raft determines the outcome.
 /// </summary>
-/// <param name="Group">The partition.</param>
 /// <param name="From">The current leader, which receives the request.</param>
 /// <param name="Epoch">The current leader epoch.</param>
 /// <param name="To">The voter that should become leader.</param>

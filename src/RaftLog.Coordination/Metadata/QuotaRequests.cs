@@ -4,12 +4,10 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>The requested quota changes for one entity.</summary>
-/// <param name="Entity">The entity.</param>
 /// <param name="Changes">The quotas to set or remove.</param>
 public sealed record QuotaAlteration(QuotaEntity Entity, IReadOnlyList<QuotaChange> Changes);
 
 /// <summary>The result of altering one entity's quotas.</summary>
-/// <param name="Entity">The entity.</param>
 /// <param name="Error"><see cref="ErrorCode.None"/>, or why none of its quotas was changed.</param>
 /// <param name="Message">Kafka's error message; null on success.</param>
 public sealed record QuotaAlterationResult(

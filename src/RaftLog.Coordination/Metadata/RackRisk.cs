@@ -3,7 +3,6 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>The Raft groups that the loss of one rack would stop.</summary>
-/// <param name="Rack">The rack.</param>
 /// <param name="IsAvoidable">True if the available brokers allow a placement without that risk.</param>
 /// <param name="IncludesMetadata">True if the rack's loss would leave no controller.</param>
 /// <param name="Partitions">The partitions that would have no leader.</param>

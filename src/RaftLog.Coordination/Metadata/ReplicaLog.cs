@@ -4,8 +4,6 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>The state of one replica, as its broker reports it for an unclean election (ADR 0013).</summary>
-/// <param name="Group">The partition.</param>
-/// <param name="Replica">The replica.</param>
 public sealed record ReplicaLog(RaftGroupId Group, ReplicaIdentity Replica)
 {
     /// <summary>True if the replica is the leader, so the partition needs no election.</summary>

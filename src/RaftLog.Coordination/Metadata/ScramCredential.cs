@@ -19,7 +19,6 @@ public enum ScramMechanism : sbyte
 /// impersonating the broker, so <c>ToString</c> omits the salt and keys.
 /// </summary>
 /// <param name="Iterations">The hash iteration count.</param>
-/// <param name="Salt">The salt.</param>
 /// <param name="StoredKey">The hash of the client's key.</param>
 /// <param name="ServerKey">The key with which the broker authenticates to the client.</param>
 public sealed record ScramCredential(

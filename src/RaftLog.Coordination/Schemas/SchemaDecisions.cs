@@ -4,8 +4,6 @@ namespace RaftLog.Coordination.Schemas;
 public sealed record SchemaDecision<T>(IReadOnlyList<SchemaRecord> Records, T Result);
 
 /// <summary>A parsed schema that has passed its compatibility check.</summary>
-/// <param name="Subject">The subject.</param>
-/// <param name="Schema">The schema.</param>
 /// <param name="CheckedAgainst">The image from which the references and the earlier versions were read.</param>
 /// <param name="Id">The id to import; null to assign one.</param>
 /// <param name="Version">The version to import or to expect; null to assign one.</param>

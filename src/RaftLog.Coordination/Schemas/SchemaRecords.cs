@@ -4,7 +4,6 @@ namespace RaftLog.Coordination.Schemas;
 public abstract record SchemaRecord;
 
 /// <summary>The highest id ever assigned. It has its own key, so that it outlives deletion and compaction.</summary>
-/// <param name="Id">The id.</param>
 /// <param name="RestoredFrom">The last restored backup whose missing ids were skipped; null for none.</param>
 public sealed record HighestIdRecord(int Id, string? RestoredFrom = null) : SchemaRecord;
 

@@ -85,7 +85,6 @@ public sealed class TransactionMachine
 
     /// <summary>Resumes the transactions that previous coordinators left open.</summary>
     /// <param name="coordinatorEpoch">The partition leader's term.</param>
-    /// <param name="now">The time.</param>
     public TransactionDecision BeginLeading(Term coordinatorEpoch, in DecisionTime now)
     {
         _decision.Begin();

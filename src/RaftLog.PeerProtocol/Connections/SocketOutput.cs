@@ -4,7 +4,6 @@ using RaftLog.Net;
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>Writes directly to the socket, without copying the segments.</summary>
-/// <param name="socket">The connection.</param>
 /// <param name="liveness">Notified when a large write completes.</param>
 internal sealed class SocketOutput(Socket socket, Liveness liveness) : SegmentSender(SlowCallBytes), IPeerOutput
 {
@@ -25,7 +24,6 @@ internal sealed class SocketOutput(Socket socket, Liveness liveness) : SegmentSe
     internal static void LimitUnsentBytes(Socket socket, int bytes = SlowCallBytes) =>
         LinuxSockets.LimitUnsentBytes(socket, bytes);
 
-    /// <inheritdoc/>
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
         while (!bytes.IsEmpty)
@@ -35,10 +33,8 @@ internal sealed class SocketOutput(Socket socket, Liveness liveness) : SegmentSe
         }
     }
 
-    /// <inheritdoc/>
     public ValueTask WriteAsync(List<ArraySegment<byte>> segments) => SendAsync(socket, segments);
 
-    /// <inheritdoc/>
     protected override void Sent(int bytes)
     {
         if (bytes < LargeBytesMin)

@@ -1,7 +1,6 @@
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>Writes to a TLS stream or to an accepted connection. Both copy the data.</summary>
-/// <param name="stream">The connection.</param>
 /// <param name="liveness">Notified when a large write completes.</param>
 internal sealed class StreamOutput(Stream stream, Liveness liveness) : IPeerOutput
 {
@@ -9,14 +8,12 @@ internal sealed class StreamOutput(Stream stream, Liveness liveness) : IPeerOutp
     private const int LargeBytesMin = 64 * 1024;
     private const int UninterruptedBytesMax = 2 << 20;
 
-    /// <inheritdoc/>
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
         await stream.WriteAsync(bytes, cancellationToken);
         await stream.FlushAsync(cancellationToken);
     }
 
-    /// <inheritdoc/>
     public async ValueTask WriteAsync(List<ArraySegment<byte>> segments)
     {
         foreach (var segment in segments)

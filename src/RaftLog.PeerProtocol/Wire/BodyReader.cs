@@ -6,7 +6,6 @@ namespace RaftLog.PeerProtocol.Wire;
 /// <summary>
 /// Reads a frame's body. On malformed or truncated input, a method returns false and leaves the position undefined.
 /// </summary>
-/// <param name="body">The body.</param>
 /// <param name="whole">The payload that holds exactly the body; null if none.</param>
 internal ref struct BodyReader(in ReadOnlySequence<byte> body, Payload? whole = null)
 {

@@ -53,8 +53,6 @@ internal static class RaftMessageCodec
     /// <param name="from">The connection's sender.</param>
     /// <param name="to">This node.</param>
     /// <param name="pool">The buffer pool for chunks.</param>
-    /// <param name="group">The group.</param>
-    /// <param name="message">The message.</param>
     internal static bool TryRead(
         ref BodyReader reader,
         NodeId from,

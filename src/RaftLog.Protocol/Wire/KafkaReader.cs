@@ -48,7 +48,6 @@ public ref partial struct KafkaReader
         : this(memory, ((long)memory.Length * BudgetFactor) + BudgetConstant) { }
 
     /// <summary>Reads <paramref name="memory"/> from its start, with a custom allocation budget.</summary>
-    /// <param name="memory">The input.</param>
     /// <param name="allocationBytesMax">The total bytes that decoded objects, lists and strings may allocate.</param>
     public KafkaReader(ReadOnlyMemory<byte> memory, long allocationBytesMax)
     {

@@ -65,7 +65,6 @@ internal abstract class Decompressor(int outputBytesMax) : IDisposable
         return _fault;
     }
 
-    /// <inheritdoc/>
     public abstract void Dispose();
 
     /// <summary>

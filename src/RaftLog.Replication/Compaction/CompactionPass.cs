@@ -5,7 +5,6 @@ using RaftLog.Storage.Log.Maintenance;
 namespace RaftLog.Replication.Compaction;
 
 /// <summary>Runs a <see cref="Filter"/> over a log's segments, step by step. Blocks.</summary>
-/// <param name="log">The log.</param>
 /// <param name="filter">Decides which records to keep.</param>
 /// <param name="rewritableEnd">All entries before this index are committed, and durable in closed segments.</param>
 /// <param name="generation">The log generation when <c>rewritableEnd</c> was computed.</param>

@@ -82,7 +82,6 @@ internal sealed class ReplicaOpener(
     }
 
     /// <summary>Replaces a stopped replica with a new instance, unless it was closed or replaced meanwhile.</summary>
-    /// <param name="stopped">The replica.</param>
     /// <param name="corruption">The reason for a refill; null after a disk failure or a repair.</param>
     internal void Reopen(RaftReplica stopped, LogCorruption? corruption)
     {

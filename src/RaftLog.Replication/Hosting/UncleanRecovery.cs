@@ -44,7 +44,6 @@ public sealed class UncleanRecovery
     /// <summary>
     /// Describes the logs of the local replica and witness. Omits a closed replica whose log was deleted.
     /// </summary>
-    /// <param name="id">The partition.</param>
     /// <param name="name">The partition's name.</param>
     /// <param name="survivedIn">
     /// The term of the last unclean election, which a closed replica may not have applied yet.
@@ -130,7 +129,6 @@ public sealed class UncleanRecovery
     /// become leader. Until then the log is kept, because it may be the best remaining copy if the survivor is also
     /// lost.
     /// </summary>
-    /// <param name="id">The partition.</param>
     /// <param name="name">The partition's name.</param>
     /// <param name="term">The survivor's term.</param>
     /// <param name="hasLeader">True if the survivor has become leader since the election.</param>

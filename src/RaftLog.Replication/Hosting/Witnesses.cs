@@ -52,7 +52,6 @@ public sealed class Witnesses
     /// it entries after that configuration. A witness stores no configurations, but those entries show that the witness
     /// belongs to a newer configuration that has not been reported yet. Blocks.
     /// </summary>
-    /// <param name="id">The partition.</param>
     /// <param name="name">The partition's name.</param>
     /// <param name="reportedIn">The term of the leader that reported the configuration.</param>
     /// <param name="excludedAt">The index of the reported configuration; null to delete the witness regardless.</param>

@@ -27,7 +27,6 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
     /// </remarks>
     /// <param name="current">The active configuration.</param>
     /// <param name="target">The target voters; null cancels the reassignment and removes the learners.</param>
-    /// <param name="self">The leader.</param>
     /// <param name="isCaughtUp">Whether a learner has caught up.</param>
     /// <param name="isHealthy">
     /// Whether the new voters may depend on a member; null for all. A step that would leave them without a quorum

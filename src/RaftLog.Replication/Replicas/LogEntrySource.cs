@@ -7,7 +7,6 @@ namespace RaftLog.Replication.Replicas;
 /// <summary>
 /// Lets the peer transport read entries from a <see cref="PartitionLog"/> while this replica is the leader.
 /// </summary>
-/// <param name="log">The log.</param>
 /// <param name="onCorruption">Receives any corruption found. Called on any thread.</param>
 internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onCorruption) : IEntrySource
 {

@@ -6,7 +6,6 @@ namespace RaftLog.Replication.Replicas;
 /// <summary>
 /// Describes a replica's log and health. Used to choose the best replica when a majority is permanently lost.
 /// </summary>
-/// <param name="Self">The replica.</param>
 public sealed record ReplicaDescription(Member Self)
 {
     /// <summary>True if the replica is the leader and a majority of voters is alive.</summary>

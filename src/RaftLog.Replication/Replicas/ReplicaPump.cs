@@ -50,7 +50,6 @@ internal sealed class ReplicaPump(Action<ReplicaOperation> runRound, int roundsM
         Post(new DelegateOperation(execute, abandon, onException));
 
     /// <summary>Runs a function on the pump, and completes with its result after that round.</summary>
-    /// <param name="query">The function.</param>
     /// <param name="whenStopped">Runs instead if the replica has stopped.</param>
     internal Task<T> QueryAsync<T>(Func<T> query, Func<T> whenStopped)
     {

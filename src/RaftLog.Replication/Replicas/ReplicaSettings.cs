@@ -32,7 +32,6 @@ internal sealed record ReplicaSettings
 
     /// <summary>Derives the settings from the broker's options.</summary>
     /// <param name="options">The broker's options.</param>
-    /// <param name="self">The broker.</param>
     /// <param name="acksFromMemory">See <see cref="AcksFromMemory"/>.</param>
     /// <param name="announcesCommits">
     /// True if followers also read the state, and so must learn of commits immediately.

@@ -8,7 +8,6 @@ namespace RaftLog.Replication.Replicas;
 /// A group's membership from a source other than the local log: a leader's report, or the replica's state before it was
 /// reopened.
 /// </summary>
-/// <param name="Configuration">The members.</param>
 /// <param name="Index">The configuration's log index; null if unknown.</param>
 internal sealed record ReportedMembers(RaftConfiguration Configuration, LogIndex? Index)
 {

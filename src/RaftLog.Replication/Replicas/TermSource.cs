@@ -8,7 +8,6 @@ namespace RaftLog.Replication.Replicas;
 /// Provides the entries that a leader sends to a witness: one gap entry per run of equal terms (ADR 0012). Never reads
 /// from disk.
 /// </summary>
-/// <param name="log">The log.</param>
 /// <param name="records">Provides the term in which this replica leads.</param>
 internal sealed class TermSource(PartitionLog log, LogEntrySource records) : IEntrySource
 {

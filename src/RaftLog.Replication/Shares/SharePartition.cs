@@ -128,7 +128,6 @@ internal sealed class SharePartition
     /// <summary>
     /// Locks records for a fetch, and settles the undeliverable and scheduled offsets that it passes.
     /// </summary>
-    /// <param name="fetch">The fetch.</param>
     /// <param name="runs">The result of a read that started at the fetch's position.</param>
     internal void Acquire(Acquisition fetch, List<LogRun> runs)
     {

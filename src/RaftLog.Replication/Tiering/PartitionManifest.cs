@@ -8,7 +8,6 @@ namespace RaftLog.Replication.Tiering;
 /// <param name="TimeMs">The writer's wall clock when it captured the state.</param>
 /// <param name="LogStart">The log start offset.</param>
 /// <param name="HighWatermark">The high watermark when the state was captured.</param>
-/// <param name="Catalog">The objects.</param>
 /// <param name="Sections">The sections of the partition's snapshot that a restore copies without reading them.</param>
 internal sealed record PartitionManifest(
     Term Term,

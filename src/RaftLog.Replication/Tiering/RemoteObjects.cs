@@ -7,7 +7,6 @@ namespace RaftLog.Replication.Tiering;
 
 /// <summary>Reads and verifies the pages, footers and blocks of one partition. Thread-safe.</summary>
 /// <param name="storage">The broker's tiered storage.</param>
-/// <param name="group">The partition.</param>
 /// <param name="usesCache">False to read everything from the store, and leave the cache to consumers.</param>
 internal sealed class RemoteObjects(RemoteStorage storage, RaftGroupId group, bool usesCache)
 {
@@ -99,7 +98,6 @@ internal sealed class RemoteObjects(RemoteStorage storage, RaftGroupId group, bo
     }
 
     /// <summary>Replaces a lost object or page by an object that has no records, which consumers pass over.</summary>
-    /// <param name="catalog">The catalog.</param>
     /// <param name="lost">The lost row.</param>
     /// <param name="put">Names and uploads the new object.</param>
     internal async Task<RemoteCatalog> WithGapAsync(

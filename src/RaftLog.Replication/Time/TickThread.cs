@@ -24,7 +24,6 @@ internal sealed class TickThread : IDisposable
     /// Starts ticking. Uses a dedicated thread if <paramref name="time"/> is the system clock, and that provider's
     /// timer otherwise.
     /// </summary>
-    /// <param name="time">The clock.</param>
     /// <param name="tick">The callback; must not throw.</param>
     /// <param name="interval">The time between two calls, and before the first; above zero.</param>
     /// <returns>A handle that stops the ticks when disposed.</returns>

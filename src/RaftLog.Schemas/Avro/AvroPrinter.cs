@@ -6,7 +6,6 @@ namespace RaftLog.Schemas.Avro;
 /// Prints a schema with its attributes in the order that Avro's Java library uses, which clients expect from a
 /// registry. Unlike the specification's Parsing Canonical Form, it keeps defaults, docs and logical types.
 /// </summary>
-/// <param name="json">The output.</param>
 /// <param name="own">The named types to print in full; null for all.</param>
 /// <param name="sorts">Whether to sort properties and aliases.</param>
 internal sealed class AvroPrinter(Utf8JsonWriter json, HashSet<AvroNode>? own, bool sorts)

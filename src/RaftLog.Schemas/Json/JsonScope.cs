@@ -10,9 +10,7 @@ internal enum JsonDraft
 }
 
 /// <summary>The document, base URI and dialect in which a subschema is written.</summary>
-/// <param name="Source">The document.</param>
 /// <param name="Base">The URI that relative references are resolved against.</param>
-/// <param name="Draft">The dialect.</param>
 /// <param name="IsLenient">
 /// True to read <c>id</c>, <c>$defs</c> and a <c>$id</c> beside a <c>$ref</c> in every draft, and to accept dynamic
 /// references without a target. Many schemas depend on that, and stored schemas must stay readable.

@@ -12,8 +12,6 @@ internal sealed class JsonValidator(WorkBudget budget, bool startsAtRoot = false
     /// <summary>The dynamic anchors of the subschemas that are being validated, the outermost first.</summary>
     private readonly List<IReadOnlyDictionary<string, Subschema>?> _scope = [];
 
-    /// <param name="schema">The schema.</param>
-    /// <param name="value">The value.</param>
     /// <param name="path">The location of the value.</param>
     /// <param name="evaluated">If the value is valid, receives the positions of its evaluated members or items.</param>
     /// <exception cref="SchemaException">

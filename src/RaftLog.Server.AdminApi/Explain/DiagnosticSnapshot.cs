@@ -139,7 +139,6 @@ internal sealed class DiagnosticSnapshot(
     /// <summary>Builds the explanation, with the causes sorted by severity and deduplicated.</summary>
     /// <param name="summarize">Builds the summary text from the sorted causes.</param>
     /// <param name="causes">The causes, root causes first. This order is kept within each severity.</param>
-    /// <param name="figures">The measurements.</param>
     internal Explanation<TFigures> ToExplanation<TFigures>(
         Func<List<Cause>, string> summarize,
         IEnumerable<Cause> causes,

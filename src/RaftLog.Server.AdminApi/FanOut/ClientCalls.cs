@@ -64,7 +64,6 @@ internal sealed class ClientCalls
     /// </summary>
     /// <param name="caller">The caller that requested the change.</param>
     /// <param name="broker">The broker that handles the request.</param>
-    /// <param name="request">The request.</param>
     /// <param name="version">The API version.</param>
     /// <param name="audit">The resource and the change, for the audit log.</param>
     /// <param name="outcomeOf">Extracts the error code from the response.</param>

@@ -30,7 +30,6 @@ internal sealed class ClockComparison(
 
     internal void Start() => _loop = Task.Run(() => RunAsync(_stopping.Token));
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();

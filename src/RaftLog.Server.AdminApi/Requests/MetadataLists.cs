@@ -5,7 +5,6 @@ namespace RaftLog.Server.AdminApi.Requests;
 /// <summary>Pages the lists that come from this broker's metadata, and so remain available in an outage.</summary>
 internal static class MetadataLists
 {
-    /// <param name="request">The request.</param>
     /// <param name="items">The items that match the request's filters.</param>
     /// <param name="keyOf">Returns an item's unique sort key.</param>
     internal static Page<T> PageOf<T>(ApiRequest request, IEnumerable<T> items, Func<T, string> keyOf)

@@ -65,7 +65,6 @@ internal static class BackupResource
             .. RestoreResource.Routes(json),
         ];
 
-    /// <param name="request">The request.</param>
     /// <param name="api">The action under which a denial is audited. A change names the action of its success.</param>
     internal static BackupCalls Authorize(ApiRequest request, ApiKey api = ApiKey.DescribeCluster)
     {

@@ -6,7 +6,6 @@ using RaftLog.Replication.Tiering;
 namespace RaftLog.Server.Cluster.Backup;
 
 /// <summary>One copy of the cluster metadata in the object store.</summary>
-/// <param name="Image">The metadata.</param>
 /// <param name="TimeMs">The time of the upload.</param>
 /// <param name="Defaults">The controller's topic defaults, by config name; empty in a copy of release 0.2.0.</param>
 /// <param name="Progress">The state of the uploads; null below format level 7.</param>

@@ -32,7 +32,6 @@ internal sealed class BackupFolder(
     internal static bool HasForeignRevision(BackupImage backup, IEnumerable<BackupRevision> stored) =>
         stored.Any(revision => revision.Number >= backup.Revision.Number && revision != backup.Revision);
 
-    /// <inheritdoc/>
     public async Task<BackupHistories> ConfirmAsync(string backupId)
     {
         // A later revision usually means only that this broker's metadata is a moment behind the controller's.
@@ -55,14 +54,12 @@ internal sealed class BackupFolder(
             : histories;
     }
 
-    /// <inheritdoc/>
     public async Task ReportConflictAsync(string backupId)
     {
         await records.WriteConflictAsync(backupId);
         EndLease();
     }
 
-    /// <inheritdoc/>
     public bool Detaches(Guid topic) =>
         cluster.Image.Backup is { } backup
         && (backup.IsDetaching || backup.TopicOrigins.Any(each => each.Topic == topic));
@@ -71,7 +68,6 @@ internal sealed class BackupFolder(
     internal async Task<BackupHistories> ReadHistoriesAsync(string backupId) =>
         HistoriesOf((await ReadAsync(backupId)).Others);
 
-    /// <inheritdoc/>
     public void EndLease()
     {
         lock (_lock)

@@ -7,7 +7,6 @@ namespace RaftLog.Server.Cluster.Backup;
 
 /// <summary>The contents of a backup, as read from the object store.</summary>
 /// <param name="Id">The backup id.</param>
-/// <param name="Metadata">The metadata.</param>
 /// <param name="Problems">The corrupt metadata copies that were skipped.</param>
 /// <param name="Partitions">The partitions, by topic name and index.</param>
 internal sealed record BackupSurvey(

@@ -17,7 +17,6 @@ internal sealed class DeletedTopicSweeper(RemoteStorage storage, IClusterMetadat
 
     /// <param name="backupId">The folder to sweep.</param>
     /// <param name="readHistories">Returns the current histories, because a sweep can outlast a lease.</param>
-    /// <param name="nowMs">The time.</param>
     internal async Task SweepAsync(string backupId, Func<Task<BackupHistories>> readHistories, long nowMs)
     {
         var markers = $"{backupId}/deleted/";

@@ -8,7 +8,6 @@ namespace RaftLog.Server.Cluster.Backup;
 
 /// <summary>A group's position that a restore moves back.</summary>
 /// <param name="Group">The group id.</param>
-/// <param name="Topic">The topic.</param>
 /// <param name="Partition">The partition index.</param>
 /// <param name="From">The position in the backup.</param>
 /// <param name="To">The position after the restore.</param>

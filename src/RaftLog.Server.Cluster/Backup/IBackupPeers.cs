@@ -44,7 +44,6 @@ internal sealed record UploadOrder(
 internal sealed record LostRange(PartitionId Partition, long Start, long End);
 
 /// <summary>The outcome of one partition's upload.</summary>
-/// <param name="Partition">The partition.</param>
 /// <param name="Problem">The reason that a restore would lack records; null after a success.</param>
 /// <param name="IsRunning">True if the work continues, so that the same order can succeed later.</param>
 /// <param name="Lost">The offsets whose objects are lost.</param>

@@ -51,9 +51,7 @@ internal sealed record RestorePlan(IReadOnlyList<RestorePlan.Item> Partitions, s
                 writer.WriteNumbers(SafeMs);
             }));
 
-    /// <param name="Group">The partition.</param>
     /// <param name="Topic">The topic's name in the backup.</param>
-    /// <param name="Manifest">The manifest.</param>
     /// <param name="EndOffset">The exclusive end of the restored records.</param>
     /// <param name="Downloads">True if the replicas copy the records to their disks.</param>
     /// <param name="StartOffset">The first offset of the restored records.</param>

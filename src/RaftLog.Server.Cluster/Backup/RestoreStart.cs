@@ -57,7 +57,6 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
             ],
         };
 
-    /// <param name="survey">The partitions.</param>
     /// <param name="topics">The new topics, by their ids in the backup.</param>
     /// <param name="safeMs">See <see cref="RestorePlan.SafeMs"/>.</param>
     /// <param name="acceptance">The accepted problems.</param>

@@ -12,12 +12,9 @@ namespace RaftLog.Server.Cluster.Balancing;
 /// Runs a <see cref="BalancerRound"/> periodically while this broker is the controller and balancing is enabled. Its
 /// timers are soft state: a new controller starts them again, which can delay a repair but never hasten it.
 /// </summary>
-/// <param name="cluster">The metadata.</param>
 /// <param name="peers">The inter-broker RPC client.</param>
 /// <param name="localLoad">Returns this broker's load.</param>
 /// <param name="settleTime">The time that a broker must run without a restart before it counts as stable.</param>
-/// <param name="time">The clock.</param>
-/// <param name="logger">The logger.</param>
 internal sealed class Balancer(
     IClusterMetadata cluster,
     IPeerCalls peers,

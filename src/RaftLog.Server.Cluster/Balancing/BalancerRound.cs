@@ -6,7 +6,6 @@ using RaftLog.Coordination.Metadata;
 namespace RaftLog.Server.Cluster.Balancing;
 
 /// <summary>Decides the balancer's next reassignments (ADR 0032). Has no side effects.</summary>
-/// <param name="image">The metadata.</param>
 /// <param name="loads">The loads of the unfenced brokers that responded.</param>
 /// <param name="overdue">The brokers that have been down for longer than the timeout.</param>
 /// <param name="reassignmentsMax">The maximum number of concurrent reassignments.</param>

@@ -11,7 +11,6 @@ namespace RaftLog.Server.Cluster.Controller;
 /// The time that skew must persist before it is logged, because a delayed heartbeat carries an old time. Also the age
 /// at which a broker's sample expires.
 /// </param>
-/// <param name="logger">The logger.</param>
 internal sealed class BrokerClocks(TimeProvider time, TimeSpan sessionTimeout, ILogger logger)
 {
     /// <summary>The skew above which a warning is logged.</summary>

@@ -15,8 +15,6 @@ namespace RaftLog.Server.Cluster.Controller;
 /// Notified when the local metadata has caught up with the controller; null for a standalone broker.
 /// </param>
 /// <param name="options">Heartbeat and session timing.</param>
-/// <param name="time">The clock.</param>
-/// <param name="logger">The logger.</param>
 internal sealed class BrokerRegistration(
     PeerIdentity self,
     ControllerCalls calls,

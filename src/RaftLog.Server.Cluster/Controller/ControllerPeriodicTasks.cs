@@ -14,12 +14,9 @@ namespace RaftLog.Server.Cluster.Controller;
 /// </summary>
 /// <param name="self">This broker.</param>
 /// <param name="seeds">The broker ids in <c>cluster.seeds</c>.</param>
-/// <param name="state">The metadata.</param>
 /// <param name="group">The metadata Raft group.</param>
 /// <param name="decider">Runs metadata decisions while this broker is the controller.</param>
 /// <param name="sessions">The heartbeat sessions.</param>
-/// <param name="time">The clock.</param>
-/// <param name="logger">The logger.</param>
 internal sealed class ControllerPeriodicTasks(
     NodeId self,
     ImmutableSortedSet<int> seeds,

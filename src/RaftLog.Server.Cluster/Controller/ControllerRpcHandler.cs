@@ -13,14 +13,12 @@ namespace RaftLog.Server.Cluster.Controller;
 /// Handles brokers' RPCs to the controller: registration, heartbeats, partition reports, producer id allocation and
 /// topic auto-creation. Registered on every broker, but only the controller's pump makes decisions.
 /// </summary>
-/// <param name="state">The metadata.</param>
 /// <param name="group">The metadata Raft group.</param>
 /// <param name="decider">Runs metadata decisions while this broker is the controller.</param>
 /// <param name="sessions">The heartbeat sessions; null for a standalone broker, which sends no heartbeats.</param>
 /// <param name="clocks">Tracks clock skew between brokers.</param>
 /// <param name="voters">The brokers the cluster was formed with.</param>
 /// <param name="clusterId">The cluster id, for logging.</param>
-/// <param name="logger">The logger.</param>
 internal sealed class ControllerRpcHandler(
     MetadataState state,
     StateMachineReplica group,

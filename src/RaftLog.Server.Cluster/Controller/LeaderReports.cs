@@ -38,8 +38,6 @@ internal sealed class LeaderReports : IDisposable
     /// </param>
     /// <param name="metadata">The metadata, used to skip known reports.</param>
     /// <param name="calls">The controller RPC client.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="logger">The logger.</param>
     internal LeaderReports(
         ReplicationHost? host,
         MetadataState metadata,
@@ -66,7 +64,6 @@ internal sealed class LeaderReports : IDisposable
         Wake();
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         if (_host is not null)

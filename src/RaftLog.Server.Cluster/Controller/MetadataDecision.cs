@@ -28,7 +28,6 @@ internal sealed class MetadataDecision<TResult>(
     /// </summary>
     internal Task<TResult> Task => _completion.Task;
 
-    /// <inheritdoc/>
     protected override Payload? Decide(long nowMs)
     {
         try
@@ -57,7 +56,6 @@ internal sealed class MetadataDecision<TResult>(
         }
     }
 
-    /// <inheritdoc/>
     protected override void Completed(CommandOutcome outcome)
     {
         if (outcome == CommandOutcome.Committed && !_hasFailed)

@@ -15,7 +15,6 @@ internal static class MetadataMembership
     /// <param name="current">The group's configuration.</param>
     /// <param name="image">The committed metadata, with the registered brokers and intended voters.</param>
     /// <param name="members">The leader's view of each member's progress.</param>
-    /// <param name="self">The leader.</param>
     internal static RaftConfigurationChange? NextChange(
         RaftConfiguration current,
         MetadataImage image,

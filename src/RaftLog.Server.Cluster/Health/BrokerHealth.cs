@@ -13,14 +13,12 @@ internal sealed class BrokerHealth : IBrokerHealth
     private readonly Lock _lock = new();
     private (BrokerNode Node, ClusterMember Member)? _watched;
 
-    /// <inheritdoc/>
     public BrokerState State
     {
         get => _state;
         internal set => _state = value;
     }
 
-    /// <inheritdoc/>
     public IReadOnlyList<HealthCheck> Checks()
     {
         (BrokerNode Node, ClusterMember Member)? watched;
@@ -67,7 +65,6 @@ internal sealed class BrokerHealth : IBrokerHealth
         ];
     }
 
-    /// <inheritdoc/>
     public IReadOnlyList<string> ReasonsAgainstRestart()
     {
         if (State != BrokerState.Ready)

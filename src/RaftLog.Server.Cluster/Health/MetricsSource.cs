@@ -11,7 +11,6 @@ namespace RaftLog.Server.Cluster.Health;
 /// <summary>Samples partitions and disks for a metrics scrape. Reads their published status without locking.</summary>
 internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBrokerMetricsSource
 {
-    /// <inheritdoc/>
     public IEnumerable<PartitionSample> Partitions()
     {
         var replicaHealth = new ReplicaHealthSnapshot(node, member);
@@ -65,7 +64,6 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
         }
     }
 
-    /// <inheritdoc/>
     public IEnumerable<DiskSample> Disks()
     {
         if (node.Host.Space is { } space)
@@ -78,7 +76,6 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
             };
     }
 
-    /// <inheritdoc/>
     public ClusterSample Cluster()
     {
         var image = member.Metadata.Image;

@@ -18,8 +18,6 @@ namespace RaftLog.Server.Cluster.History;
 /// <param name="lineage">The lineage that this broker knows to be committed.</param>
 /// <param name="journal">Holds the term of the metadata replica.</param>
 /// <param name="calls">The inter-broker RPC client.</param>
-/// <param name="time">The clock.</param>
-/// <param name="logger">The logger.</param>
 internal sealed class HistoryGuard(
     DataDirectory directory,
     LineageFile lineage,
@@ -41,7 +39,6 @@ internal sealed class HistoryGuard(
     private volatile OpenMetadata? _metadata;
     private volatile bool _hasJoined;
 
-    /// <inheritdoc/>
     public MetadataHistoryId Position => Own.Position;
 
     /// <summary>Completes when the cluster was rolled back without this broker, which must then stop.</summary>
@@ -113,7 +110,6 @@ internal sealed class HistoryGuard(
         return lineage.Saved;
     }
 
-    /// <inheritdoc/>
     public string? Check(NodeId peer, MetadataHistoryId? position)
     {
         var relation = Own.Compare(position);

@@ -6,7 +6,6 @@ namespace RaftLog.Server.Cluster.Network;
 /// <summary>The RPC client of a standalone broker. Every call fails.</summary>
 internal sealed class NoPeerCalls : IPeerCalls
 {
-    /// <inheritdoc/>
     public Task<ReadOnlyMemory<byte>> CallAsync(
         NodeId to,
         byte kind,

@@ -55,7 +55,6 @@ internal sealed class PeerCallDispatcher : IPeerCallHandler
     internal void RegisterController(PeerCallKind kind, PeerCall call) =>
         Add(kind, new Entry(call, NeedsController: true));
 
-    /// <inheritdoc/>
     public ValueTask<ReadOnlyMemory<byte>> HandleAsync(
         PeerIdentity from,
         byte kind,

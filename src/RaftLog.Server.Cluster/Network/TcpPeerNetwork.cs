@@ -57,13 +57,11 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
         );
     }
 
-    /// <inheritdoc/>
     public IReadOnlyCollection<NodeId> Connected =>
         _transport is { } transport
             ? [.. transport.ListPeers().Where(static p => p.IsConnected).Select(static p => p.Node)]
             : [];
 
-    /// <inheritdoc/>
     public IReadOnlyList<LinkStatus> Links =>
         [
             .. (_transport?.ListPeers() ?? []).Select(static p =>
@@ -73,7 +71,6 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
             ),
         ];
 
-    /// <inheritdoc/>
     public IReadOnlyCollection<NodeId> Refusing =>
         [
             .. (_transport?.ListPeers() ?? [])
@@ -81,10 +78,8 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
                 .Select(static p => p.Node),
         ];
 
-    /// <inheritdoc/>
     public long MessagesDropped => _transport?.ListPeers().Sum(static p => p.MessagesDropped) ?? 0;
 
-    /// <inheritdoc/>
     public void Start(IPeerReceiver receiver, IPeerCallHandler calls)
     {
         var transport = new PeerTransport(_options, receiver, calls);
@@ -95,23 +90,18 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
         Volatile.Write(ref _transport, transport);
     }
 
-    /// <inheritdoc/>
     public void FilterHeartbeats(Func<PeerIdentity, bool> accepts) => _acceptsHeartbeat = accepts;
 
-    /// <inheritdoc/>
     public void SetPeers(IReadOnlyDictionary<NodeId, PeerAddress> peers)
     {
         _peers = peers;
         _transport?.SetPeers(_peers);
     }
 
-    /// <inheritdoc/>
     public Task WaitForFirstContactAsync() => _transport?.WaitForFirstAttemptsAsync() ?? Task.CompletedTask;
 
-    /// <inheritdoc/>
     public void BindToCluster(string clusterId, IHistoryCheck history) => _transport?.BindToCluster(clusterId, history);
 
-    /// <inheritdoc/>
     public Task OnConnectedAsync(ConnectionContext connection)
     {
         // The transport has not started, so drop the connection. The peer reconnects.
@@ -121,24 +111,18 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
         return Task.CompletedTask;
     }
 
-    /// <inheritdoc/>
     public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries) =>
         _transport?.Send(group, message, entries);
 
-    /// <inheritdoc/>
     public bool IsBacklogged(NodeId peer) => _transport?.IsBacklogged(peer) == true;
 
-    /// <inheritdoc/>
     public void ExtendReadTimeout(TimeSpan timeout) => _transport?.ExtendReadTimeout(timeout);
 
-    /// <inheritdoc/>
     public void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat) => _transport?.SendHeartbeat(to, heartbeat);
 
-    /// <inheritdoc/>
     public void SendQuiesce(NodeId to, QuiesceStep step, in QuiescePoint point) =>
         _transport?.SendQuiesce(to, step, point);
 
-    /// <inheritdoc/>
     public Task<ReadOnlyMemory<byte>> CallAsync(
         NodeId to,
         byte kind,
@@ -149,7 +133,6 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
             ? transport.CallAsync(to, kind, request, cancellationToken)
             : Task.FromException<ReadOnlyMemory<byte>>(new PeerCallException("the network has not been started"));
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         _tls?.Dispose();

@@ -267,7 +267,6 @@ internal sealed class BrokerStorage : IDisposable
         return checkpoints;
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         Directory.EndPurge();

@@ -58,16 +58,12 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         _producerIds = new ProducerIds(AllocateProducerIdsAsync);
     }
 
-    /// <inheritdoc/>
     public MetadataImage Image => _state.Committed;
 
-    /// <inheritdoc/>
     public ConfigLookup Configs { get; }
 
-    /// <inheritdoc/>
     public NodeId SelfId { get; }
 
-    /// <inheritdoc/>
     public string ClusterId { get; }
 
     /// <inheritdoc/>
@@ -77,13 +73,10 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     /// </remarks>
     public NodeId Controller => HasLostController ? NodeId.None : _group.Status.Leader;
 
-    /// <inheritdoc/>
     public bool IsStale => HasLostController || (Host.Disk.IsFailed && !IsController);
 
-    /// <inheritdoc/>
     public bool IsController => _group.Status.CanServe;
 
-    /// <inheritdoc/>
     public StateMachineReplicaStatus Status => _group.Status;
 
     /// <summary>The host that tracks the peers' heartbeats and the disk.</summary>
@@ -91,19 +84,15 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
 
     internal required BrokerAbsences Absences { private get; init; }
 
-    /// <inheritdoc/>
     public bool HasRecentlyOmittedBroker => Absences.IsRecent;
 
     private bool HasLostController => _registration.IsControllerUnreachable && !IsController;
 
-    /// <inheritdoc/>
     public bool IsReachable(NodeId broker) => broker == SelfId || Host.Peers.Alive.Contains(broker);
 
-    /// <inheritdoc/>
     public async Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync() =>
         await _group.ConfirmLeadingAsync() ? await _group.DescribeMembersAsync() : [];
 
-    /// <inheritdoc/>
     public async Task<TResult> DecideAsync<TResult>(
         Func<MetadataMachine, Decision<TResult>> decide,
         CancellationToken cancellationToken
@@ -114,7 +103,6 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         return result;
     }
 
-    /// <inheritdoc/>
     public async Task<ControllerResponse> CallControllerAsync(
         PeerCallKind kind,
         ReadOnlyMemory<byte> request,
@@ -140,7 +128,6 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         return new ControllerResponse(response.Response, response.IsRetried);
     }
 
-    /// <inheritdoc/>
     public Task WaitForLeadersAsync(MetadataImage before, IEnumerable<string> topics, TimeSpan timeout)
     {
         var image = Image;
@@ -150,12 +137,10 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         );
     }
 
-    /// <inheritdoc/>
     public Task<CreateTopicResult> CreateInternalTopicAsync(string name, CancellationToken cancellationToken) =>
         CreateOnce(name, PeerCallKind.CreateInternalTopic, TopicChangeLogger.InternalRequester, created: null)
             .WaitAsync(cancellationToken);
 
-    /// <inheritdoc/>
     public async Task<IReadOnlyDictionary<string, CreateTopicResult>> AutoCreateAsync(
         IReadOnlyCollection<string> names,
         string requestedBy,
@@ -171,11 +156,9 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         return results.ToDictionary(r => r.Name, StringComparer.Ordinal);
     }
 
-    /// <inheritdoc/>
     public ValueTask<(long ProducerId, ErrorCode Error)> NextProducerIdAsync(CancellationToken cancellationToken) =>
         _producerIds.NextAsync(cancellationToken);
 
-    /// <inheritdoc/>
     public Guid NewTopicId() => ControllerRpcHandler.NewTopicId();
 
     private static IEnumerable<RaftGroupId> AddedPartitions(string name, MetadataImage before, MetadataImage after)

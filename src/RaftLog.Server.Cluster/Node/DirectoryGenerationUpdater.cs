@@ -43,7 +43,6 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
     /// <param name="calls">The inter-broker RPC client.</param>
     /// <param name="others">Returns the current peers.</param>
     /// <param name="dispatcher">The dispatcher for incoming RPCs.</param>
-    /// <param name="time">The clock.</param>
     internal static DirectoryGenerationUpdater Start(
         BrokerStorage storage,
         IDirectoryGenerations peerGenerations,
@@ -72,7 +71,6 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
         return written;
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();

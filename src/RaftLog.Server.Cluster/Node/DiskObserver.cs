@@ -9,13 +9,11 @@ namespace RaftLog.Server.Cluster.Node;
 /// </summary>
 internal sealed class DiskObserver(BrokerMetrics metrics) : IDiskObserver
 {
-    /// <inheritdoc/>
     public void OnWritten(string path, TimeSpan duration)
     {
         if (path.EndsWith(".log", StringComparison.Ordinal))
             metrics.Storage.Appended(duration.TotalSeconds);
     }
 
-    /// <inheritdoc/>
     public void OnSynced(string path, TimeSpan duration) => metrics.Storage.Fsync(duration.TotalSeconds);
 }

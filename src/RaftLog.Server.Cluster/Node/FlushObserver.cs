@@ -7,7 +7,6 @@ namespace RaftLog.Server.Cluster.Node;
 /// <summary>Logs the flusher's unhandled exceptions.</summary>
 internal sealed class FlushObserver(ILogger logger) : IFlushObserver
 {
-    /// <inheritdoc/>
     public void OnEscapedException(IFlushable flushable, Exception exception) =>
         BackgroundWorkLog.EscapedException(logger, "flush", exception);
 }

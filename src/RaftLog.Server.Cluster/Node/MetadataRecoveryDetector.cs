@@ -30,7 +30,6 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     private (StateMachineReplica Group, MetadataState State)? _open;
     private Task _polling = Task.CompletedTask;
 
-    /// <param name="node">The broker.</param>
     /// <param name="storage">The broker's data directory.</param>
     /// <param name="interval">The pause between two comparisons.</param>
     internal MetadataRecoveryDetector(BrokerNode node, BrokerStorage storage, TimeSpan interval)
@@ -158,7 +157,6 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         if (_stopping.IsCancellationRequested)

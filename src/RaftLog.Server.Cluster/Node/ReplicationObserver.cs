@@ -14,7 +14,6 @@ internal sealed class ReplicationObserver(
     NodeId self
 ) : IReplicationObserver
 {
-    /// <inheritdoc/>
     public void LeaderChanged(RaftGroupId group, NodeId leader, Term term)
     {
         metrics.LeaderChanged();
@@ -22,21 +21,15 @@ internal sealed class ReplicationObserver(
             history.Elected(group, term);
     }
 
-    /// <inheritdoc/>
     public void ElectionEnded(RaftGroupId group, bool isWon) => metrics.ElectionEnded(isWon);
 
-    /// <inheritdoc/>
     public void Committed(TimeSpan latency) => metrics.Committed(latency.TotalSeconds);
 
-    /// <inheritdoc/>
     public void SnapshotSent() => metrics.SnapshotSent();
 
-    /// <inheritdoc/>
     public void SnapshotReceived() => metrics.SnapshotReceived();
 
-    /// <inheritdoc/>
     public void Compacted(in CompactionReport report) => compaction.Completed(report);
 
-    /// <inheritdoc/>
     public void CompactionFailed() => compaction.Failed();
 }

@@ -14,8 +14,6 @@ namespace RaftLog.Server.Cluster.Node;
 /// </summary>
 /// <param name="generation">This directory's generation and the remembered generations of peers.</param>
 /// <param name="location">The directory's path, for log messages.</param>
-/// <param name="time">The clock.</param>
-/// <param name="logger">The logger.</param>
 internal sealed class RollbackDetector(
     DirectoryGeneration generation,
     string location,
@@ -84,7 +82,6 @@ internal sealed class RollbackDetector(
         }
     }
 
-    /// <inheritdoc/>
     public long HighestBefore(PeerIdentity peer) => generation.HighestBefore(peer.NodeUuid, peer.Incarnation);
 
     /// <inheritdoc/>
@@ -100,7 +97,6 @@ internal sealed class RollbackDetector(
             return Task.WhenAny(_recording = RecordAsync(_recording, peer, age), _host!.Disk.Failed);
     }
 
-    /// <inheritdoc/>
     public Task AdvancePastAsync(PeerIdentity peer, long remembered)
     {
         lock (_gate)

@@ -9,25 +9,19 @@ namespace RaftLog.Server.Cluster.Partitions;
 /// <summary>This broker's partitions and its data directory, as handlers see them.</summary>
 internal sealed class BrokerPartitions(ReplicationHost host, string dataDirectory) : IPartitionLookup, ILogDirectories
 {
-    /// <inheritdoc/>
     public IEnumerable<Partition> All => host.Partitions;
 
-    /// <inheritdoc/>
     public string Path => dataDirectory;
 
-    /// <inheritdoc/>
     public (long TotalBytes, long UsableBytes) Space => host.Space is { } space ? (space.Total, space.Free) : (-1, -1);
 
     IEnumerable<Partition> ILogDirectories.Partitions => host.Partitions;
 
-    /// <inheritdoc/>
     public bool TryGet(TopicPartition name, [NotNullWhen(true)] out Partition? partition) =>
         host.TryGet(name, out partition);
 
-    /// <inheritdoc/>
     public bool TryGet(RaftGroupId id, [NotNullWhen(true)] out Partition? partition) => host.TryGet(id, out partition);
 
-    /// <inheritdoc/>
     public void RecordRejectedBatch(RaftGroupId id, in RecordBatchHeader batch) =>
         host.RecordRejection(id, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence);
 }

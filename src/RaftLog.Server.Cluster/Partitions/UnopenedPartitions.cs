@@ -69,6 +69,5 @@ internal sealed class UnopenedPartitions(TimeProvider time) : IDisposable
         _timer.Change(wait, Timeout.InfiniteTimeSpan);
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _timer?.Dispose();
 }

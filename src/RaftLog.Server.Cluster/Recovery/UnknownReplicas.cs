@@ -43,7 +43,6 @@ internal static partial class UnknownReplicas
     /// <param name="host">This broker's replicas.</param>
     /// <param name="image">Metadata that is no older than this broker's registration.</param>
     /// <param name="tryApply">Runs a step for one partition, and logs a failure.</param>
-    /// <param name="logger">The logger.</param>
     internal static void Sweep(
         ReplicationHost host,
         MetadataImage image,

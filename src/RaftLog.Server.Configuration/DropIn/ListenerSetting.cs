@@ -6,7 +6,6 @@ namespace RaftLog.Server.Configuration.DropIn;
 /// <summary>One item of Kafka's <c>listeners</c> or <c>advertised.listeners</c>: <c>NAME://host:port</c>.</summary>
 /// <param name="Name">The listener name in uppercase, as Kafka compares it.</param>
 /// <param name="Host">The host as written, including the brackets of an IPv6 address; may be empty.</param>
-/// <param name="Port">The port.</param>
 /// <param name="Origin">The variable that defines the listener.</param>
 internal sealed record ListenerSetting(string Name, string Host, ushort Port, ConfigOrigin Origin)
 {

@@ -14,7 +14,6 @@ internal static class MetaProperties
 {
     internal const string FileName = "meta.properties";
 
-    /// <param name="node">The broker.</param>
     /// <param name="nodeUuid">The identity of its data directory.</param>
     /// <param name="clusterId">The cluster id.</param>
     /// <param name="location">The data directory's full path.</param>

@@ -9,7 +9,6 @@ internal abstract class GroupCall : ShardCall
     /// <summary>Passes the request to the state machine. Runs in the shard's drain loop.</summary>
     internal abstract GroupDecision Decide(GroupMachine machine, in DecisionTime now);
 
-    /// <inheritdoc/>
     internal sealed override void Serve(HostedMachine machine, in DecisionTime now) =>
         ((HostedGroups)machine).Serve(this, now);
 }

@@ -11,14 +11,12 @@ internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) :
     /// <summary>The length limit for the client-supplied leave reason, which can be arbitrarily long.</summary>
     private const int ReasonLengthMax = 200;
 
-    /// <inheritdoc/>
     public void RebalanceStarted(string groupId, GroupRebalanceReason reason)
     {
         metrics.RebalanceStarted(groupId, reason);
         GroupLog.RebalanceStarted(logger, LoggedId.Of(groupId), Describe(reason));
     }
 
-    /// <inheritdoc/>
     public void RebalanceCompleted(string groupId, int generation, int members)
     {
         metrics.RebalanceCompleted(groupId, generation, members);
@@ -28,7 +26,6 @@ internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) :
             GroupLog.RebalanceCompleted(logger, LoggedId.Of(groupId), generation, members);
     }
 
-    /// <inheritdoc/>
     public void MemberJoined(in MemberIdentity member, int members)
     {
         metrics.MemberJoined(member, members);
@@ -41,7 +38,6 @@ internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) :
         );
     }
 
-    /// <inheritdoc/>
     public void MemberLeft(in MemberIdentity member, in MemberDeparture departure, int members)
     {
         metrics.MemberLeft(member, departure, members);
@@ -55,10 +51,8 @@ internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) :
         );
     }
 
-    /// <inheritdoc/>
     public void OffsetsCommitted(string groupId, int partitions) => metrics.OffsetsCommitted(groupId, partitions);
 
-    /// <inheritdoc/>
     public void OffsetsRemoved(string groupId, int partitions) => metrics.OffsetsRemoved(groupId, partitions);
 
     private static string Describe(GroupRebalanceReason reason) =>

@@ -12,7 +12,6 @@ namespace RaftLog.Server.CoordinatorRuntime.Groups;
 /// </summary>
 internal sealed class GroupMetricsSource(GroupCoordinator groups, HighWatermarkFetcher ends) : IGroupMetricsSource
 {
-    /// <inheritdoc/>
     public async Task<IReadOnlyList<GroupSample>> GroupsAsync(CancellationToken cancellationToken) =>
         await GroupsAsync(static _ => true, withOffsets: true, cancellationToken);
 
@@ -36,7 +35,6 @@ internal sealed class GroupMetricsSource(GroupCoordinator groups, HighWatermarkF
         return samples;
     }
 
-    /// <inheritdoc/>
     public Task<IReadOnlyDictionary<TopicPartition, long>> EndsAsync(
         IReadOnlyCollection<TopicPartition> partitions,
         CancellationToken cancellationToken

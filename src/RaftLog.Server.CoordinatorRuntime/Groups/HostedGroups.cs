@@ -26,20 +26,15 @@ internal sealed class HostedGroups(
     /// <summary>The entry point for transactional offset commits and markers.</summary>
     internal OffsetTransactions Transactions => field ??= new OffsetTransactions(shard, this);
 
-    /// <inheritdoc/>
     internal override int Count => _machine.GroupsCount;
 
-    /// <inheritdoc/>
     internal override string Contents =>
         $"{_machine.GroupsCount} groups with {_machine.OffsetsCount} committed offsets";
 
-    /// <inheritdoc/>
     internal override long? NextTimerMs => _machine.NextTimerMs;
 
-    /// <inheritdoc/>
     internal override bool IsRebalancing => _machine.HasRebalancingGroup();
 
-    /// <inheritdoc/>
     internal override bool TryLoad(in LoadedRecord record)
     {
         if (GroupRecordCodec.Read(record.Key, record.Value) is not { } read)
@@ -51,11 +46,9 @@ internal sealed class HostedGroups(
         return true;
     }
 
-    /// <inheritdoc/>
     internal override void LoadMarker(in TransactionMarker marker) =>
         _machine.ReplayTransactionEnd(marker.ProducerId, marker.Type == ControlRecordType.Commit);
 
-    /// <inheritdoc/>
     internal override void ApplyMetadata(MetadataImage image)
     {
         var configs = services.Cluster.Configs;
@@ -74,17 +67,14 @@ internal sealed class HostedGroups(
             ConfirmMetadata();
     }
 
-    /// <inheritdoc/>
     internal override void BeginLeading(in DecisionTime now) => _machine.BeginLeading(now);
 
-    /// <inheritdoc/>
     internal override void FireNextTimer(in DecisionTime now)
     {
         ConfirmMetadata();
         Apply(_machine.DecideNextTimer(now), now);
     }
 
-    /// <inheritdoc/>
     internal override void Unload(ErrorCode error)
     {
         foreach (var handle in _machine.DrainPendingRequests())

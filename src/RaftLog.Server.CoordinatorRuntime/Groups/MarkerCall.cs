@@ -27,11 +27,9 @@ internal sealed class MarkerCall(Partition partition, TransactionMarker marker, 
     /// </summary>
     internal bool MayEnd(short producerEpoch) => kind != MarkerKind.RaisesEpoch || marker.ProducerEpoch > producerEpoch;
 
-    /// <inheritdoc/>
     internal override void Serve(HostedMachine machine, in DecisionTime now) =>
         ((HostedGroups)machine).Transactions.AppendMarker(this);
 
-    /// <inheritdoc/>
     internal override void Respond(object response) => _outcome.TrySetResult((ProduceOutcome)response);
 
     /// <summary>Reports every failure as NotLeader, so that the marker is retried on the current leader.</summary>

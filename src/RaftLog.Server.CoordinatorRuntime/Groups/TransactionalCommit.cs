@@ -17,7 +17,6 @@ internal abstract class TransactionalCommit(string transactionalId, long produce
 
     public short ProducerEpoch => producerEpoch;
 
-    /// <inheritdoc/>
     public void Rejected(ProduceStatus status)
     {
         if (status == ProduceStatus.InvalidProducerEpoch)
@@ -35,7 +34,6 @@ internal abstract class TransactionalCommit(string transactionalId, long produce
     /// <summary>Passes the request to the state machine. Runs in the shard's drain loop.</summary>
     internal abstract GroupDecision Decide(GroupMachine machine, in DecisionTime now);
 
-    /// <inheritdoc/>
     internal sealed override void Serve(HostedMachine machine, in DecisionTime now) =>
         ((HostedGroups)machine).Transactions.Commit(this);
 }

@@ -22,17 +22,13 @@ internal sealed class HostedTransactions(
     /// <summary>The state machine. Use only in the shard's drain loop.</summary>
     internal TransactionMachine Machine { get; } = new();
 
-    /// <inheritdoc/>
     internal override int Count => Machine.Count;
 
-    /// <inheritdoc/>
     internal override string Contents =>
         $"{Machine.Count} transactional ids with {Machine.Open.Count} open transactions";
 
-    /// <inheritdoc/>
     internal override long? NextTimerMs => Machine.NextTimerMs;
 
-    /// <inheritdoc/>
     internal override bool TryLoad(in LoadedRecord record)
     {
         if (TransactionRecordCodec.Read(record.Key, record.Value) is not { } read)
@@ -41,17 +37,13 @@ internal sealed class HostedTransactions(
         return true;
     }
 
-    /// <inheritdoc/>
     internal override void ApplyMetadata(MetadataImage image) =>
         Machine.Settings = services.Cluster.Configs.BrokerSettings(image).Transactions;
 
-    /// <inheritdoc/>
     internal override void BeginLeading(in DecisionTime now) => Apply(Machine.BeginLeading(shard.Term, now), now);
 
-    /// <inheritdoc/>
     internal override void FireNextTimer(in DecisionTime now) => Apply(Machine.DecideNextTimer(now), now);
 
-    /// <inheritdoc/>
     internal override void Unload(ErrorCode error)
     {
         _hasEnded = true;

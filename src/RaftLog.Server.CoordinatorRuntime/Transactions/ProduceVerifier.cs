@@ -18,10 +18,8 @@ internal sealed class ProduceVerifier(TransactionService transactions, string tr
     private List<TransactionVerification>? _pending;
     private bool _isPosted;
 
-    /// <inheritdoc/>
     public bool IsProtocolV2 => adds;
 
-    /// <inheritdoc/>
     public void Verify(TransactionVerification verification)
     {
         lock (_lock)

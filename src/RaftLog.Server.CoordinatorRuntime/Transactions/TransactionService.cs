@@ -111,7 +111,6 @@ internal sealed class TransactionService : IDisposable
         return ErrorCode.CoordinatorNotAvailable;
     }
 
-    /// <inheritdoc/>
     public void Dispose() => Coordinator.Dispose();
 
     /// <summary>

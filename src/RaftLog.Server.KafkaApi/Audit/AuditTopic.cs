@@ -40,7 +40,6 @@ internal sealed class AuditTopic : IAsyncDisposable
     private readonly Task _writing;
     private string? _problem;
 
-    /// <param name="name">The topic.</param>
     /// <param name="cluster">Creates the topic if needed.</param>
     /// <param name="records">Produces the records.</param>
     /// <param name="dropped">Called for each dropped event, for metrics.</param>
@@ -60,7 +59,6 @@ internal sealed class AuditTopic : IAsyncDisposable
     }
 
     /// <summary>Queues an event. Never blocks.</summary>
-    /// <param name="auditEvent">The event.</param>
     /// <param name="isChange">
     /// False for events that any client can trigger at will. They may fill only half of the queue.
     /// </param>

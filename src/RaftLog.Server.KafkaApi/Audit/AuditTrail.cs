@@ -76,7 +76,6 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     }
 
     /// <summary>Audits a failed authentication.</summary>
-    /// <param name="client">The client.</param>
     /// <param name="user">
     /// The attempted user name. Null unless that user exists, because people sometimes enter a password as the user
     /// name.

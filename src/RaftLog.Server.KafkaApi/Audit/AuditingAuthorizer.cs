@@ -6,10 +6,8 @@ namespace RaftLog.Server.KafkaApi.Audit;
 /// <summary>Wraps an authorizer and audits its denials.</summary>
 internal sealed class AuditingAuthorizer(IAuthorizer inner, AuditTrail audit) : IAuthorizer
 {
-    /// <inheritdoc/>
     public bool HasAcls => inner.HasAcls;
 
-    /// <inheritdoc/>
     public bool Allows(
         IAuthorizableRequest context,
         AclOperation operation,
@@ -24,7 +22,6 @@ internal sealed class AuditingAuthorizer(IAuthorizer inner, AuditTrail audit) : 
         return isAllowed;
     }
 
-    /// <inheritdoc/>
     public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource)
     {
         var isAllowed = inner.AllowsAny(context, operation, resource);

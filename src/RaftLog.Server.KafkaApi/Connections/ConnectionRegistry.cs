@@ -133,7 +133,6 @@ internal sealed class ConnectionRegistry : IDisposable
             connection.Abort(reason);
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _timer.Dispose();

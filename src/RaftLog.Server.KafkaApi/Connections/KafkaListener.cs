@@ -26,7 +26,6 @@ internal sealed class KafkaListener(
 {
     private static readonly IPEndPoint Unknown = new(IPAddress.None, 0);
 
-    /// <inheritdoc/>
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
         var address = connection.RemoteEndPoint as IPEndPoint ?? Unknown;

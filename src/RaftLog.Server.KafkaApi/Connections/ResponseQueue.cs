@@ -87,13 +87,10 @@ internal sealed class ResponseQueue : IResponseQueue, IBatchedSend
         }
     }
 
-    /// <inheritdoc/>
     public void Retain(long bytes) => Interlocked.Add(ref _retainedBytes, bytes);
 
-    /// <inheritdoc/>
     public void Hold(long bytes) => _services.CountUnsent(bytes);
 
-    /// <inheritdoc/>
     public void PauseReading(bool isPaused)
     {
         lock (_lock)
@@ -103,7 +100,6 @@ internal sealed class ResponseQueue : IResponseQueue, IBatchedSend
         }
     }
 
-    /// <inheritdoc/>
     public TimeSpan Mute(TimeSpan duration)
     {
         return GetOrCreateMute().Extend(duration);
@@ -114,10 +110,8 @@ internal sealed class ResponseQueue : IResponseQueue, IBatchedSend
     /// <summary>Ends the current mute and prevents further mutes.</summary>
     internal void DisableMuting() => GetOrCreateMute().Disable();
 
-    /// <inheritdoc/>
     public MemoryPressure MemoryPressure => _services.MemoryPressure;
 
-    /// <inheritdoc/>
     public int ResponseBytesAvailable => _services.ResponseBytesAvailable;
 
     /// <summary>
@@ -157,7 +151,6 @@ internal sealed class ResponseQueue : IResponseQueue, IBatchedSend
         }
     }
 
-    /// <inheritdoc/>
     public void Completed(RequestContext request)
     {
         if (_services.Faults?.CutOff(request.Api, request.ClientId) is { } reset)

@@ -14,10 +14,8 @@ internal sealed class BatchRecords(IReadOnlyList<ReadOnlyMemory<byte>> batches, 
     internal BatchRecords(BatchLease lease)
         : this(lease.Batches, checked((int)lease.TotalBytes)) { }
 
-    /// <inheritdoc/>
     public int Length => length;
 
-    /// <inheritdoc/>
     public void WriteTo(IBufferWriter<byte> output)
     {
         var gathering = output as GatheringWriter;

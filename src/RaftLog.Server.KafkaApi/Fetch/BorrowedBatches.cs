@@ -9,7 +9,6 @@ internal sealed class BorrowedBatches : IDisposable
 
     internal void Add(BatchLease lease) => _leases.Add(lease);
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         foreach (var lease in _leases)

@@ -104,7 +104,6 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         Work();
     }
 
-    /// <inheritdoc/>
     public void PartitionChanged(Partition partition, bool isOnlyWatcher)
     {
         if (!isOnlyWatcher || _plan.Listed.Count > BorrowedPartitionsMax)
@@ -121,20 +120,16 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
 
     void IBatchedSend.Send() => Work();
 
-    /// <inheritdoc/>
     public void Abandon() => Signal(Abandoned);
 
-    /// <inheritdoc/>
     public void CompleteEarly() => Signal(WaitEnded);
 
-    /// <inheritdoc/>
     public void Execute()
     {
         _isThreadBorrowed = false;
         Work();
     }
 
-    /// <inheritdoc/>
     protected override void Expired() => Signal(WaitEnded);
 
     private void Signal(int signal)

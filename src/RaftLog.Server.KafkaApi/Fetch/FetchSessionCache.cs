@@ -32,7 +32,6 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
     }
 
     /// <summary>Resolves a request's partitions, taking its session into account.</summary>
-    /// <param name="request">The request.</param>
     /// <param name="version">The request version.</param>
     /// <param name="client">The connection, which may get an implicit session; null for none.</param>
     internal FetchPlan Plan(FetchRequest request, short version, ClientIdentity? client = null)

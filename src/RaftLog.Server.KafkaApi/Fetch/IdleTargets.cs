@@ -78,7 +78,6 @@ internal sealed class IdleTargets : IPartitionWatcher
         }
     }
 
-    /// <inheritdoc/>
     public void PartitionChanged(Partition partition, bool isOnlyWatcher)
     {
         Wake(partition);

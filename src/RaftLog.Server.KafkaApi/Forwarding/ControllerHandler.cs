@@ -40,7 +40,6 @@ internal sealed class ControllerHandler(
     /// <summary>The wrapped handler, for requests forwarded to this broker.</summary>
     internal IRequestHandler Handler => handler;
 
-    /// <inheritdoc/>
     public void Handle(RequestContext context, IWireMessage request)
     {
         if (cluster.Image.FormatLevel >= formatLevel)
@@ -49,7 +48,6 @@ internal sealed class ControllerHandler(
             Fail(context, request, ErrorCode.UnsupportedVersion);
     }
 
-    /// <inheritdoc/>
     public IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error) =>
         handler.BuildErrorResponse(context, request, error);
 

@@ -34,6 +34,5 @@ internal sealed class LocalRequest : ConnectionlessResponseQueue
         return context;
     }
 
-    /// <inheritdoc/>
     public override void Completed(RequestContext request) => _completed.TrySetResult();
 }

@@ -35,7 +35,6 @@ internal sealed class MetadataVoters(IClusterMetadata cluster, IMetadataQuorum q
     }
 
     /// <summary>Decides to remove a broker from the voters.</summary>
-    /// <param name="machine">The metadata.</param>
     /// <param name="node">The voter's broker.</param>
     /// <param name="directoryId">The voter's data directory.</param>
     /// <param name="members">

@@ -21,7 +21,6 @@ internal sealed class ApiVersionsHandler(IClusterMetadata cluster, IRequestMetri
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._+"
     );
 
-    /// <inheritdoc/>
     protected override ApiVersionsResponse Process(RequestContext context, ApiVersionsRequest request)
     {
         if (context.Version >= 3)
@@ -32,7 +31,6 @@ internal sealed class ApiVersionsHandler(IClusterMetadata cluster, IRequestMetri
         return response;
     }
 
-    /// <inheritdoc/>
     protected override ApiVersionsResponse BuildErrorResponse(
         RequestContext context,
         ApiVersionsRequest request,

@@ -20,7 +20,6 @@ internal sealed class DescribeProducersHandler(
     ILogger logger
 ) : AsyncRequestHandler<DescribeProducersRequest, DescribeProducersResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<DescribeProducersResponse> ProcessAsync(
         RequestContext context,
         DescribeProducersRequest request
@@ -43,7 +42,6 @@ internal sealed class DescribeProducersHandler(
         return response;
     }
 
-    /// <inheritdoc/>
     protected override DescribeProducersResponse BuildErrorResponse(
         RequestContext context,
         DescribeProducersRequest request,

@@ -33,7 +33,6 @@ internal sealed class FetchHandler(
     private readonly FetchSessionCache _sessions = new(options, time);
     private readonly ReplicaSelector _selector = new(cluster, time);
 
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, FetchRequest request)
     {
         var plan = _sessions.Plan(request, context.Version, context.Client);
@@ -66,7 +65,6 @@ internal sealed class FetchHandler(
         new FetchOperation(operationDependencies, _sessions, context, request, plan, image.Acls).Start();
     }
 
-    /// <inheritdoc/>
     protected override FetchResponse BuildErrorResponse(
         RequestContext context,
         FetchRequest request,

@@ -27,7 +27,6 @@ internal sealed class InitProducerIdHandler(
     private const long NoProducerId = -1;
     private const short NoProducerEpoch = -1;
 
-    /// <inheritdoc/>
     protected override async Task<InitProducerIdResponse> ProcessAsync(
         RequestContext context,
         InitProducerIdRequest request
@@ -52,7 +51,6 @@ internal sealed class InitProducerIdHandler(
             : BuildErrorResponse(context, request, error);
     }
 
-    /// <inheritdoc/>
     protected override InitProducerIdResponse BuildErrorResponse(
         RequestContext context,
         InitProducerIdRequest request,

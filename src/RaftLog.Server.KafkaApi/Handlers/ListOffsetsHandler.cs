@@ -36,7 +36,6 @@ internal sealed class ListOffsetsHandler(
     private const long LatestTiered = -5;
     private const long EarliestPendingUpload = -6;
 
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, ListOffsetsRequest request)
     {
         var search = new Search(this, cluster, logger, context, request, new RemoteOffsetSearches(time));
@@ -47,7 +46,6 @@ internal sealed class ListOffsetsHandler(
             _ = RunSearchAfterAsync(confirmed, search, context, request);
     }
 
-    /// <inheritdoc/>
     protected override ListOffsetsResponse BuildErrorResponse(
         RequestContext context,
         ListOffsetsRequest request,

@@ -40,7 +40,6 @@ internal sealed class MetadataHandler(
 
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(5);
 
-    /// <inheritdoc/>
     protected override Task<Func<MetadataResponse>> PrepareAsync(RequestContext context, MetadataRequest request)
     {
         var rejections = new Dictionary<string, ErrorCode>(StringComparer.Ordinal);
@@ -57,7 +56,6 @@ internal sealed class MetadataHandler(
         }
     }
 
-    /// <inheritdoc/>
     protected override MetadataResponse BuildErrorResponse(
         RequestContext context,
         MetadataRequest request,

@@ -19,7 +19,6 @@ internal sealed class OffsetForLeaderEpochHandler(
     IPartitionLookup partitions
 ) : SyncRequestHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>
 {
-    /// <inheritdoc/>
     protected override OffsetForLeaderEpochResponse Process(
         RequestContext context,
         OffsetForLeaderEpochRequest request
@@ -30,7 +29,6 @@ internal sealed class OffsetForLeaderEpochHandler(
             return row;
         });
 
-    /// <inheritdoc/>
     protected override OffsetForLeaderEpochResponse BuildErrorResponse(
         RequestContext context,
         OffsetForLeaderEpochRequest request,

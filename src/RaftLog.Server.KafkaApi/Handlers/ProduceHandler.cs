@@ -54,7 +54,6 @@ internal sealed class ProduceHandler(
         "Clients may not write to internal topics."
     );
 
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, ProduceRequest request)
     {
         if (recompression.IsNeededBy(request, usesTopicIds: context.Version >= TopicIdsFromVersion))
@@ -111,7 +110,6 @@ internal sealed class ProduceHandler(
         operation.Posted(RequestTimeout.Of(request.TimeoutMs));
     }
 
-    /// <inheritdoc/>
     protected override ProduceResponse? BuildErrorResponse(
         RequestContext context,
         ProduceRequest request,

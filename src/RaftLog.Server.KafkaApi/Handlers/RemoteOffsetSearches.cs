@@ -19,7 +19,6 @@ internal sealed class RemoteOffsetSearches(TimeProvider time)
     /// <summary>Completes when every row is final.</summary>
     internal Task Completion => Task.WhenAll(_searches);
 
-    /// <param name="partition">The partition.</param>
     /// <param name="timestampMs">The timestamp to find; null for the largest.</param>
     /// <param name="row">The result from the local log, which an evicted record replaces.</param>
     internal void Add(Partition partition, long? timestampMs, ListOffsetsResponse.ListOffsetsPartitionResponse row)

@@ -17,7 +17,6 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 internal sealed class SaslAuthenticateHandler(ILogger logger)
     : AsyncRequestHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<SaslAuthenticateResponse> ProcessAsync(
         RequestContext context,
         SaslAuthenticateRequest request
@@ -68,7 +67,6 @@ internal sealed class SaslAuthenticateHandler(ILogger logger)
         };
     }
 
-    /// <inheritdoc/>
     protected override SaslAuthenticateResponse? BuildErrorResponse(
         RequestContext context,
         SaslAuthenticateRequest request,

@@ -16,7 +16,6 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 internal sealed class SaslHandshakeHandler(ILogger logger)
     : SyncRequestHandler<SaslHandshakeRequest, SaslHandshakeResponse>
 {
-    /// <inheritdoc/>
     protected override SaslHandshakeResponse Process(RequestContext context, SaslHandshakeRequest request)
     {
         if (context.Client.Sasl is not { } authenticator)
@@ -37,7 +36,6 @@ internal sealed class SaslHandshakeHandler(ILogger logger)
         return new SaslHandshakeResponse { ErrorCode = error, Mechanisms = [.. authenticator.Mechanisms] };
     }
 
-    /// <inheritdoc/>
     protected override SaslHandshakeResponse BuildErrorResponse(
         RequestContext context,
         SaslHandshakeRequest request,

@@ -35,7 +35,6 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     private int _remaining;
     private bool _isFinished;
 
-    /// <param name="context">The request.</param>
     /// <param name="acks">The required acknowledgement level.</param>
     /// <param name="builder">Collects the outcomes, in one slot per partition.</param>
     /// <param name="dependencies">Provides the deadline wheel and the metrics.</param>
@@ -82,7 +81,6 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
         Release();
     }
 
-    /// <inheritdoc/>
     public void Produced(int slot, in ProduceOutcome outcome)
     {
         if (outcome is { Status: ProduceStatus.Ok, IsDuplicate: false })
@@ -104,14 +102,12 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
         Release();
     }
 
-    /// <inheritdoc/>
     public bool IsAwaited(int slot)
     {
         lock (_lock)
             return !_batches[slot].IsDone;
     }
 
-    /// <inheritdoc/>
     public void Paused(int slot, bool isPaused) => _context.PauseReading(isPaused);
 
     /// <summary>
@@ -133,7 +129,6 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
             _dependencies.Deadlines.Cancel(this);
     }
 
-    /// <inheritdoc/>
     protected override void Expired()
     {
         lock (_lock)

@@ -94,7 +94,6 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     /// Returns the record bytes that a Fetch may return. The quota allows at least one second's worth, to keep delivery
     /// smooth. Returns 0 for a client that is over its quota.
     /// </summary>
-    /// <param name="request">The request.</param>
     /// <param name="requested">The limit without a quota.</param>
     internal int FetchBytesMax(RequestContext request, int requested)
     {

@@ -4,8 +4,6 @@ using RaftLog.Server.KafkaApi.Requests;
 namespace RaftLog.Server.KafkaApi.Quotas;
 
 /// <summary>Applies the controller mutation quota to one request (KIP-599).</summary>
-/// <param name="quotas">The quotas.</param>
-/// <param name="context">The request.</param>
 /// <param name="strictFrom">
 /// The first version that supports THROTTLING_QUOTA_EXCEEDED. Older requests succeed, and the client is throttled
 /// afterwards.

@@ -14,7 +14,6 @@ internal abstract class AsyncRequestHandler<TRequest, TResponse>(ILogger logger)
 {
     protected ILogger Logger => logger;
 
-    /// <inheritdoc/>
     protected sealed override void Handle(RequestContext context, TRequest request)
     {
         var processing = ProcessAsync(context, request);

@@ -21,7 +21,6 @@ internal readonly record struct ClientName(string Id, string Host)
     internal static ClientName OfMember(string clientId, string clientHost) =>
         new(Truncate(clientId), MemberHost.AddressOf(clientHost));
 
-    /// <inheritdoc/>
     public override string ToString() => Id.Length == 0 ? $"at {Host}" : $"'{Id}' at {Host}";
 
     private static string Truncate(string id) => id.Length <= IdCharsMax ? id : id[..IdCharsMax];

@@ -13,7 +13,6 @@ internal abstract class DeferredResponseHandler<TRequest, TResponse>(ILogger log
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
 {
-    /// <inheritdoc/>
     protected sealed override void Handle(RequestContext context, TRequest request)
     {
         var preparation = PrepareAsync(context, request);

@@ -21,7 +21,6 @@ internal interface IRequestMetrics
     void SoftwareDisconnected(string name, string version);
 
     /// <summary>A response was written, or an acks=0 produce completed.</summary>
-    /// <param name="api">The API.</param>
     /// <param name="error">The first error in the response.</param>
     /// <param name="times">The latency breakdown.</param>
     void RequestCompleted(ApiKey api, ErrorCode error, in RequestTimes times);

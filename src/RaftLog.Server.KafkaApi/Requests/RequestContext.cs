@@ -34,7 +34,6 @@ internal sealed class RequestContext(
 
     public ApiKey Api { get; } = header.RequestApiKey;
 
-    /// <inheritdoc/>
     public string? Route { get; init; }
 
     internal short Version { get; init; } = header.RequestApiVersion;

@@ -9,10 +9,8 @@ internal abstract class RequestHandler<TRequest, TResponse> : IRequestHandler
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
 {
-    /// <inheritdoc/>
     public void Handle(RequestContext context, IWireMessage request) => Handle(context, (TRequest)request);
 
-    /// <inheritdoc/>
     public IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error) =>
         BuildErrorResponse(context, (TRequest)request, error);
 

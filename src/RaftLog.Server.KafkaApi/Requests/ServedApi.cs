@@ -4,13 +4,11 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Server.KafkaApi.Requests;
 
 /// <summary>One row of the <see cref="ApiTable"/>.</summary>
-/// <param name="Key">The API.</param>
 /// <param name="Versions">The versions to advertise.</param>
 /// <param name="Order">The ordering relative to other requests on the connection.</param>
 /// <param name="Checks">
 /// Every authorization check that the handler makes; empty only for APIs that need no authorization.
 /// </param>
-/// <param name="Handler">The handler.</param>
 internal sealed record ServedApi(
     ApiKey Key,
     VersionRange Versions,

@@ -7,7 +7,6 @@ internal abstract class SyncRequestHandler<TRequest, TResponse> : RequestHandler
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
 {
-    /// <inheritdoc/>
     protected sealed override void Handle(RequestContext context, TRequest request) =>
         context.Respond(Process(context, request));
 

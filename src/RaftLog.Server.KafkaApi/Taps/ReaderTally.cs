@@ -3,7 +3,6 @@ using RaftLog.Server.KafkaApi.Requests;
 namespace RaftLog.Server.KafkaApi.Taps;
 
 /// <summary>A summary of one client's fetches from a partition.</summary>
-/// <param name="Client">The client.</param>
 /// <param name="Offset">The last fetch offset.</param>
 /// <param name="RepeatedOffset">The fetch offset that returned records most often; null if none did so twice.</param>
 /// <param name="Times">The number of fetches that returned records at that offset.</param>

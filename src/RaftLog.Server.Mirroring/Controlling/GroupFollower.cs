@@ -125,7 +125,6 @@ internal sealed class GroupFollower(
     /// Stores the offsets, never beyond the copied records. A partition that does not follow the source keeps its
     /// offsets, because the source's may refer to other records.
     /// </summary>
-    /// <param name="survey">The groups.</param>
     /// <param name="reports">The leaders' reports, gathered after the offsets were read.</param>
     /// <param name="ct">Cancels the wait.</param>
     /// <returns>The problems.</returns>

@@ -8,13 +8,11 @@ namespace RaftLog.Server.Mirroring.Controlling;
 /// Checks that the source's clients have stopped and that everything is copied, and copies the groups' offsets a last
 /// time. The mirror never writes to the source, so two equal samples are the only evidence that it is idle.
 /// </summary>
-/// <param name="mirror">The mirror.</param>
 /// <param name="patterns">The topics to promote; empty for all.</param>
 /// <param name="topics">Follows new topics and partitions.</param>
 /// <param name="groups">Copies the offsets.</param>
 /// <param name="rounds">Holds older offsets back; null before the controller's first round.</param>
 /// <param name="calls">Asks the leaders.</param>
-/// <param name="services">The broker.</param>
 internal sealed class Promotion(
     MirrorImage mirror,
     IReadOnlyList<string> patterns,

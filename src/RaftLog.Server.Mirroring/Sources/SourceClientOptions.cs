@@ -14,9 +14,7 @@ internal static class SourceClientOptions
     /// <summary>Each round starts over, so a call need not retry for long.</summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
 
-    /// <param name="source">The configuration.</param>
     /// <param name="path">The item's key, for errors.</param>
-    /// <param name="time">The clock.</param>
     /// <param name="logger">Logs reloads of the password.</param>
     /// <returns>The options, and the watch that keeps their password current until it is disposed.</returns>
     /// <exception cref="BrokerStartException">A file cannot be read.</exception>

@@ -131,7 +131,6 @@ internal sealed class SourceCluster : IAsyncDisposable
         return SourceMetadata.Denies(response.ClusterAuthorizedOperations, AclOperation.Describe);
     }
 
-    /// <param name="groupId">The group.</param>
     /// <param name="requireStable">True to wait for the offsets of open transactions (KIP-447).</param>
     /// <param name="ct">Cancels the wait.</param>
     internal Task<Dictionary<TopicPartition, (long Offset, string Metadata)>> ReadOffsetsAsync(

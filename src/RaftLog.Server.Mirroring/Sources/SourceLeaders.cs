@@ -5,7 +5,6 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Server.Mirroring.Sources;
 
 /// <summary>A partition in a request to its leader at the source.</summary>
-/// <param name="Name">The partition.</param>
 /// <param name="TopicId">The topic's id at the source; empty if the source has none.</param>
 /// <param name="Leader">The leader. Its epoch makes a former or later leader reject the request (KIP-320).</param>
 internal sealed record SourcePartition(TopicPartition Name, Guid TopicId, SourceLeader Leader);

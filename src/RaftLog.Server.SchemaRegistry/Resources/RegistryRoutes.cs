@@ -11,7 +11,6 @@ namespace RaftLog.Server.SchemaRegistry.Resources;
 /// <param name="Operation">
 /// The ACL needed on the subject, or else on the cluster; null if the handler authorizes.
 /// </param>
-/// <param name="HandleAsync">The handler.</param>
 /// <param name="Action">The name in the audit log; null for a route that changes nothing.</param>
 internal sealed record RegistryRoute(
     string Template,

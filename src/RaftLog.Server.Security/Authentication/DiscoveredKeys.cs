@@ -11,16 +11,12 @@ internal sealed class DiscoveredKeys(string issuer) : IKeySource
 {
     private readonly KeyUrl _configuration = new(new Uri(issuer.TrimEnd('/') + "/.well-known/openid-configuration"));
 
-    /// <inheritdoc/>
     public string Name => _configuration.Name;
 
-    /// <inheritdoc/>
     public TimeSpan RefreshInterval => _configuration.RefreshInterval;
 
-    /// <inheritdoc/>
     public TimeSpan RefreshIntervalMin => _configuration.RefreshIntervalMin;
 
-    /// <inheritdoc/>
     public async Task<string> ReadAsync(CancellationToken cancellationToken)
     {
         using var document = JsonDocument.Parse(await _configuration.ReadAsync(cancellationToken));

@@ -23,16 +23,12 @@ internal interface IKeySource
 /// </summary>
 internal sealed class KeyFile(string path) : IKeySource
 {
-    /// <inheritdoc/>
     public string Name => path;
 
-    /// <inheritdoc/>
     public TimeSpan RefreshInterval => TimeSpan.FromSeconds(5);
 
-    /// <inheritdoc/>
     public TimeSpan RefreshIntervalMin => TimeSpan.FromSeconds(1);
 
-    /// <inheritdoc/>
     public async Task<string> ReadAsync(CancellationToken cancellationToken) =>
         (await File.ReadAllTextAsync(path, cancellationToken)).Trim();
 }
@@ -45,13 +41,10 @@ internal sealed class KeyUrl(Uri url) : IKeySource
     /// <summary>The HTTP timeout, which bounds an authentication's wait for keys.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <inheritdoc/>
     public string Name => url.GetLeftPart(UriPartial.Path); // a query may hold a secret
 
-    /// <inheritdoc/>
     public TimeSpan RefreshInterval => TimeSpan.FromMinutes(5);
 
-    /// <inheritdoc/>
     public TimeSpan RefreshIntervalMin => TimeSpan.FromSeconds(15);
 
     /// <summary>
@@ -63,7 +56,6 @@ internal sealed class KeyUrl(Uri url) : IKeySource
         && address.UserInfo.Length == 0
         && (address.Scheme == Uri.UriSchemeHttps || (address.Scheme == Uri.UriSchemeHttp && address.IsLoopback));
 
-    /// <inheritdoc/>
     public async Task<string> ReadAsync(CancellationToken cancellationToken)
     {
         // Do not follow redirects, which could lead to an insecure URL. Bypass the proxy for loopback.

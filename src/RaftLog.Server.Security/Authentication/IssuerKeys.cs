@@ -58,7 +58,6 @@ internal sealed class IssuerKeys : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _timer?.Dispose();
@@ -88,7 +87,6 @@ internal sealed class IssuerKeys : IDisposable
     }
 
     /// <summary>Replaces the trusted keys with those in a JWK set.</summary>
-    /// <param name="text">The set.</param>
     /// <param name="mayBeEmpty">True to accept a set without usable keys, which revokes all keys.</param>
     /// <exception cref="ArgumentException">The text is not a JWK set, or has no public signing key.</exception>
     internal void Load(string text, bool mayBeEmpty = false)

@@ -25,7 +25,6 @@ internal sealed class OAuthBearerExchange(OAuthTokenValidator validator) : ISasl
 
     private string? _problem;
 
-    /// <inheritdoc/>
     public async ValueTask<SaslStep> NextAsync(ReadOnlyMemory<byte> token)
     {
         if (_problem is not null)

@@ -84,7 +84,6 @@ internal sealed class OAuthTokenValidator : IDisposable
         return new OAuthTokenValidator(options, keys);
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _keys.Dispose();
 
     /// <summary>Validates a token. Returns its user and remaining lifetime, or the reason for rejecting it.</summary>

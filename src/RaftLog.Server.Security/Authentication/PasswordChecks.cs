@@ -22,7 +22,6 @@ internal sealed class PasswordChecks(int concurrency)
     /// <summary>Queues a password check and runs it on the thread pool.</summary>
     /// <param name="address">The client's address.</param>
     /// <param name="isReauthentication">True for a re-authentication.</param>
-    /// <param name="check">The check.</param>
     /// <param name="cancellationToken">Cancels the wait when the client disconnects.</param>
     /// <exception cref="OperationCanceledException">The client disconnected before the check started.</exception>
     internal async Task<T> CheckAsync<T>(

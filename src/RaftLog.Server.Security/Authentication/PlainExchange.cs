@@ -18,7 +18,6 @@ internal sealed class PlainExchange(UserDirectory users, Func<Func<SaslStep>, Ta
         throwOnInvalidBytes: true
     );
 
-    /// <inheritdoc/>
     public async ValueTask<SaslStep> NextAsync(ReadOnlyMemory<byte> token)
     {
         if (token.Span.Count(Nul) != 2)

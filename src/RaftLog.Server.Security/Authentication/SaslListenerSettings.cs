@@ -14,7 +14,6 @@ internal sealed record SaslListenerSettings(IReadOnlyList<string> Mechanisms, Ti
     internal OAuthTokenValidator? Tokens { get; init; }
 
     /// <summary>Creates a listener's settings. Returns null if it does not use SASL.</summary>
-    /// <param name="listener">The listener.</param>
     /// <param name="index">The listener's index in the configuration.</param>
     /// <param name="time">The clock for refreshing the token issuer's keys.</param>
     /// <param name="logger">Logs key changes and read failures.</param>

@@ -38,7 +38,6 @@ internal sealed class ScramExchange(UserDirectory users, ScramMechanism mechanis
     private string _nonce = "";
     private string _serverFirst = "";
 
-    /// <inheritdoc/>
     public ValueTask<SaslStep> NextAsync(ReadOnlyMemory<byte> token) => ValueTask.FromResult(Next(token.Span));
 
     private SaslStep Next(ReadOnlySpan<byte> token)

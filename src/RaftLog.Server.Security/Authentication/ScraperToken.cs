@@ -8,7 +8,6 @@ namespace RaftLog.Server.Security.Authentication;
 /// The bearer token in <c>admin.tokenFile</c>, which grants read access to the admin endpoint. The file is read for
 /// each request. Thread-safe.
 /// </summary>
-/// <param name="path">The file.</param>
 /// <param name="logger">Logs reloads.</param>
 /// <exception cref="BrokerStartException">The file is unreadable or holds no valid token.</exception>
 internal sealed class ScraperToken(string path, ILogger logger)

@@ -23,10 +23,8 @@ internal sealed class AclAuthorizer(Func<ImmutableSortedSet<StandardAcl>> curren
     /// </summary>
     internal Func<bool> AllowsEveryoneIfNoAcl { get; init; } = static () => false;
 
-    /// <inheritdoc/>
     public bool HasAcls => true;
 
-    /// <inheritdoc/>
     public bool Allows(
         IAuthorizableRequest context,
         AclOperation operation,
@@ -35,11 +33,9 @@ internal sealed class AclAuthorizer(Func<ImmutableSortedSet<StandardAcl>> curren
         OnDenial onDenial = OnDenial.Fail
     ) => Authorize(context.Client, new(operation, resource, name), isCacheable: onDenial != OnDenial.Omit);
 
-    /// <inheritdoc/>
     public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) =>
         Authorize(context.Client, new(operation, resource, null), isCacheable: true);
 
-    /// <param name="client">The client.</param>
     /// <param name="key">The operation and resource.</param>
     /// <param name="isCacheable">
     /// False to skip caching for resources that the client did not name. Thousands of connections listing thousands of

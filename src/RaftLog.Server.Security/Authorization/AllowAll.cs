@@ -5,10 +5,8 @@ namespace RaftLog.Server.Security.Authorization;
 /// <summary>The authorizer used when ACLs are disabled.</summary>
 internal sealed class AllowAll : IAuthorizer
 {
-    /// <inheritdoc/>
     public bool HasAcls => false;
 
-    /// <inheritdoc/>
     public bool Allows(
         IAuthorizableRequest context,
         AclOperation operation,
@@ -17,6 +15,5 @@ internal sealed class AllowAll : IAuthorizer
         OnDenial onDenial
     ) => true;
 
-    /// <inheritdoc/>
     public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) => true;
 }

@@ -19,10 +19,8 @@ internal sealed class ObservingAuthorizer(
     ILogger logger
 ) : IAuthorizer
 {
-    /// <inheritdoc/>
     public bool HasAcls => inner.HasAcls;
 
-    /// <inheritdoc/>
     public bool Allows(
         IAuthorizableRequest context,
         AclOperation operation,
@@ -40,7 +38,6 @@ internal sealed class ObservingAuthorizer(
         return true;
     }
 
-    /// <inheritdoc/>
     public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource)
     {
         if (!inner.AllowsAny(context, operation, resource))

@@ -26,7 +26,6 @@ internal sealed class ListenerTls : IClientTls, IDisposable
     }
 
     /// <summary>Loads the files and watches them until disposal. Returns null for a listener without TLS.</summary>
-    /// <param name="options">The listener.</param>
     /// <param name="index">The listener's index in the configuration.</param>
     /// <param name="reportExpiry">See <see cref="TlsIdentity"/>.</param>
     /// <param name="time">The clock for certificate validity checks.</param>
@@ -82,13 +81,11 @@ internal sealed class ListenerTls : IClientTls, IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _identity.Dispose();
 
     /// <summary>True if the certificate passes host name verification for this host.</summary>
     internal bool MatchesHostname(string host) => _identity.Latest.Local.TargetCertificate.MatchesHostname(host);
 
-    /// <inheritdoc/>
     public SslServerAuthenticationOptions CreateServerOptions(
         Action<ProtocolViolation> onRejected,
         Action<IValidatedPeerCertificate> onValidated
@@ -125,7 +122,6 @@ internal sealed class ListenerTls : IClientTls, IDisposable
         return options;
     }
 
-    /// <inheritdoc/>
     public string PrincipalOf(X509Certificate2? certificate) =>
         certificate is null ? ClientIdentity.Anonymous : $"User:{NameOf(certificate)}";
 

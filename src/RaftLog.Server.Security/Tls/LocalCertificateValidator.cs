@@ -19,7 +19,6 @@ internal static class LocalCertificateValidator
     private static readonly Oid ClientAuthentication = new("1.3.6.1.5.5.7.3.2");
 
     /// <summary>Validates a certificate's chain up to its CA.</summary>
-    /// <param name="leaf">The certificate.</param>
     /// <param name="intermediates">The certificates that follow it in its file.</param>
     /// <param name="authorities">The CAs that the other brokers trust.</param>
     /// <param name="now">The time at which it must be valid.</param>
@@ -48,7 +47,6 @@ internal static class LocalCertificateValidator
     /// Describes a defect that would make every client reject the certificate, and its fix. Returns null if there is
     /// none.
     /// </summary>
-    /// <param name="leaf">The certificate.</param>
     /// <param name="now">The time at which it must be valid; null to skip the date check.</param>
     internal static string? ProblemForClients(X509Certificate2 leaf, DateTimeOffset? now)
     {

@@ -41,7 +41,6 @@ internal sealed class PeerTls : IDisposable
         return new PeerTls(new TlsIdentity(files, reportExpiry, time, logger), logger);
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _identity.Dispose();
 
     /// <summary>Polls the files until disposal, so that changes are detected even without new connections.</summary>

@@ -61,7 +61,6 @@ internal sealed class TlsIdentity : IDisposable
         WarnAboutValidity(_credentials);
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _timer?.Dispose();
 
     /// <summary>Starts checking the files periodically, even without new connections.</summary>

@@ -11,7 +11,6 @@ internal sealed class ValidatedPeerCertificate(TlsIdentity identity, TrustedAuth
 {
     private volatile TrustedAuthorities _validatedBy = authorities;
 
-    /// <inheritdoc/>
     public string? Problem()
     {
         if (identity.Latest.Authorities is not { } latest || latest == _validatedBy)

@@ -163,7 +163,6 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             await topic.DisposeAsync();
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         _connections?.Connections.Dispose();

@@ -75,7 +75,6 @@ internal sealed class Endpoints : IAsyncDisposable
         await DisposeAsync();
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         _isOpen.TrySetCanceled();

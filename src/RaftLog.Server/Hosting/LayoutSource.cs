@@ -9,7 +9,6 @@ namespace RaftLog.Server.Hosting;
 /// </summary>
 internal sealed class LayoutSource(IClusterMetadata cluster, Leadership leadership, string listener) : ILayoutSource
 {
-    /// <inheritdoc/>
     public IEnumerable<(int Id, string Address)> Brokers()
     {
         foreach (var broker in cluster.Image.Brokers.Values)
@@ -19,7 +18,6 @@ internal sealed class LayoutSource(IClusterMetadata cluster, Leadership leadersh
         }
     }
 
-    /// <inheritdoc/>
     public IEnumerable<PartitionLayout> Partitions()
     {
         var image = cluster.Image;
@@ -40,7 +38,6 @@ internal sealed class LayoutSource(IClusterMetadata cluster, Leadership leadersh
         }
     }
 
-    /// <inheritdoc/>
     public int PartitionCountOf(string topic) =>
         cluster.Image.TryGetTopic(topic, out var found) ? found.Partitions.Length : 0;
 }

@@ -7,13 +7,10 @@ namespace RaftLog.Server.Hosting;
 /// <summary>Records connection and handler events as broker metrics.</summary>
 internal sealed class RequestMetricsAdapter(BrokerMetrics metrics) : IRequestMetrics
 {
-    /// <inheritdoc/>
     public void ConnectionOpened(string listener) => metrics.Connections.Opened(listener);
 
-    /// <inheritdoc/>
     public void ConnectionRejected(string listener, string limit) => metrics.Connections.Refused(listener, limit);
 
-    /// <inheritdoc/>
     public void ConnectionClosed(string listener, ConnectionCloseReason end)
     {
         metrics.Connections.Closed(listener);
@@ -34,13 +31,10 @@ internal sealed class RequestMetricsAdapter(BrokerMetrics metrics) : IRequestMet
         );
     }
 
-    /// <inheritdoc/>
     public void SoftwareConnected(string name, string version) => metrics.Connections.SoftwareSeen(name, version);
 
-    /// <inheritdoc/>
     public void SoftwareDisconnected(string name, string version) => metrics.Connections.SoftwareGone(name, version);
 
-    /// <inheritdoc/>
     public void RequestCompleted(ApiKey api, ErrorCode error, in RequestTimes times)
     {
         metrics.Requests.Completed((short)api, (short)error, times.Total.TotalSeconds);
@@ -49,12 +43,9 @@ internal sealed class RequestMetricsAdapter(BrokerMetrics metrics) : IRequestMet
         metrics.Requests.InPhase((short)api, RequestPhase.Send, times.Sending.TotalSeconds);
     }
 
-    /// <inheritdoc/>
     public void Throttled(string quota, TimeSpan pause) => metrics.Requests.Throttled(quota, pause.TotalSeconds);
 
-    /// <inheritdoc/>
     public void Received(string topic, long bytes, int records) => metrics.Topics.Of(topic).Received(bytes, records);
 
-    /// <inheritdoc/>
     public void Sent(string topic, long bytes) => metrics.Topics.Of(topic).Sent(bytes);
 }

@@ -172,7 +172,6 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         };
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         if (_isBound)

@@ -25,8 +25,6 @@ internal static class BlockwiseRead
     /// Returns unreadable blocks as zeros, so that one bad sector does not hide the rest of a segment. The caller must
     /// not delete or overwrite data on the evidence of an incomplete read.
     /// </summary>
-    /// <param name="file">The file.</param>
-    /// <param name="buffer">The destination.</param>
     /// <param name="position">The file position to read from.</param>
     /// <param name="isComplete">False if any block was unreadable.</param>
     public static int Read(IDiskFile file, Span<byte> buffer, long position, out bool isComplete) =>

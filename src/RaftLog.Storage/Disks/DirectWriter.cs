@@ -8,7 +8,6 @@ namespace RaftLog.Storage.Disks;
 /// file must announce each buffered call. Direct I/O transfers whole blocks, so a write that starts within a block
 /// rewrites the start of that block, as the page cache would.
 /// </summary>
-/// <param name="handle">The file.</param>
 /// <param name="isBeingRead">True while a buffered read is in progress.</param>
 /// <param name="onWritten">Receives the size of each direct write.</param>
 internal sealed class DirectWriter(SafeFileHandle handle, Func<bool> isBeingRead, Action<long>? onWritten)

@@ -7,12 +7,10 @@ namespace RaftLog.Storage.Disks;
 public interface IDiskObserver
 {
     /// <summary>Bytes were handed to the operating system.</summary>
-    /// <param name="path">The file.</param>
     /// <param name="duration">The duration of the write.</param>
     void OnWritten(string path, TimeSpan duration);
 
     /// <summary>A file's data was made durable.</summary>
-    /// <param name="path">The file.</param>
     /// <param name="duration">The duration of the fsync.</param>
     void OnSynced(string path, TimeSpan duration);
 }

@@ -6,7 +6,6 @@ namespace RaftLog.Storage.Disks;
 /// A disk wrapper that reports the duration of each file write and fsync. Failures are left to the callers, which have
 /// more context. Each call also checks that the thread may block (<see cref="NonBlockingScope"/>).
 /// </summary>
-/// <param name="disk">The Disk.</param>
 /// <param name="observer">Receives the durations.</param>
 /// <param name="time">Measures durations.</param>
 public sealed class MeasuredDisk(IDisk disk, IDiskObserver observer, TimeProvider time) : IDisk

@@ -4,5 +4,4 @@ namespace RaftLog.Storage.Log;
 
 /// <summary>A Raft configuration found in the log or in a snapshot. Its bytes are opaque to the log.</summary>
 /// <param name="Index">The index of the configuration entry; 0 for the group's initial configuration.</param>
-/// <param name="Bytes">The payload.</param>
 public sealed record ConfigurationEntry(LogIndex Index, ReadOnlyMemory<byte> Bytes);

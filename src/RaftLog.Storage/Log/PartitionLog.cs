@@ -241,7 +241,6 @@ public sealed class PartitionLog : IFlushable
     /// Opens the log in <paramref name="directory"/>, recovering it as needed. Blocks. The folder is made on the first
     /// append.
     /// </summary>
-    /// <param name="disk">The disk.</param>
     /// <param name="directory">The log's own folder.</param>
     /// <param name="group">The log's group. Files of any other group are treated as corruption.</param>
     /// <param name="options">Settings.</param>

@@ -52,7 +52,6 @@ internal static class AtomicFile
     /// Completes a two-step replace that crashed after removing the old file (<see cref="IDisk.ReplacesInTwoSteps"/>).
     /// Does nothing on disks with an atomic rename. Durable on return.
     /// </summary>
-    /// <param name="disk">The disk.</param>
     /// <param name="path">The target file.</param>
     /// <param name="isComplete">Returns true if the temporary file at the given path is complete.</param>
     public static void FinishReplacing(IDisk disk, string path, Func<string, bool> isComplete)

@@ -9,7 +9,6 @@ public interface IStateSaveListener
     /// Called on the flushing thread when a save is durable or has failed permanently. Must only post to the owner's
     /// mailbox.
     /// </summary>
-    /// <param name="group">The replica.</param>
     /// <param name="ticket">The ticket that <see cref="StateJournal.Save"/> returned.</param>
     /// <param name="failure">Null when the save is durable.</param>
     void OnStateSaved(RaftGroupId group, long ticket, StateJournalFailedException? failure);

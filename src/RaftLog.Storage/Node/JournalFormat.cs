@@ -53,7 +53,6 @@ internal static class JournalFormat
     private const int HeaderCrcAt = 60;
     private const ushort EndMark = 0xA55A;
 
-    /// <param name="slot">The destination.</param>
     /// <param name="nodeUuid">The uuid of the node that owns the journal.</param>
     /// <param name="generation">The file's generation, which increases with each rewrite.</param>
     /// <param name="records">

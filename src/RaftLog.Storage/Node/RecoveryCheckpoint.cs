@@ -103,7 +103,6 @@ public sealed class RecoveryCheckpoint
     /// <remarks>
     /// Deletes the whole file, so that one directory fsync serves all groups that truncate after a leader change.
     /// </remarks>
-    /// <param name="group">The replica.</param>
     /// <param name="newSyncedIndex">The last index that the log will keep (inclusive).</param>
     /// <exception cref="DiskException">The file could not be deleted durably: do not truncate.</exception>
     public void Forget(RaftGroupId group, LogIndex newSyncedIndex)

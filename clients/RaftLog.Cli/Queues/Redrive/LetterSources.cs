@@ -5,7 +5,6 @@ using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
 namespace RaftLog.Cli.Queues.Redrive;
 
 /// <summary>Decides which record a letter sends back to its source, or why it sends none.</summary>
-/// <param name="client">The client.</param>
 /// <param name="topics">The cluster's topics by name.</param>
 /// <param name="trusted">The topics that letters may name. A forged letter must not reach any other topic.</param>
 /// <param name="allowsRecreated">True if a copy may go to another topic of the same name.</param>

@@ -5,7 +5,6 @@ using RaftLog.Records;
 namespace RaftLog.Cli.Records.Copying;
 
 /// <summary>A batch for the target, without a producer yet.</summary>
-/// <param name="Bytes">The batch.</param>
 /// <param name="Origins">The source partition and offset of each record.</param>
 internal sealed record TargetBatch(byte[] Bytes, List<(int Partition, long Offset)> Origins);
 

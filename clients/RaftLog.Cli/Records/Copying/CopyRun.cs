@@ -8,7 +8,6 @@ namespace RaftLog.Cli.Records.Copying;
 /// Copies offset ranges in rounds. Each round is announced in the checkpoint before it is written, so that a later
 /// command can find out how far it got.
 /// </summary>
-/// <param name="run">The command.</param>
 /// <param name="source">The topic to read.</param>
 /// <param name="target">The topic to write.</param>
 /// <param name="file">The checkpoint; null if none can be kept.</param>

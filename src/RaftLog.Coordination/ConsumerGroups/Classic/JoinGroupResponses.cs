@@ -18,7 +18,6 @@ internal static class JoinGroupResponses
         };
 
     /// <summary>A successful response for the group's current generation.</summary>
-    /// <param name="group">The group.</param>
     /// <param name="memberId">The member that receives the response.</param>
     /// <param name="withMembers">True to include the member list, for the group leader.</param>
     internal static JoinGroupResponse Generation(ClassicGroup group, string memberId, bool withMembers) =>

@@ -24,9 +24,7 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
     /// Bumps the group epoch if the subscribed topics have changed or a reason is given. Then computes the target
     /// assignment if it is out of date.
     /// </summary>
-    /// <param name="group">The group.</param>
     /// <param name="reason">A reason to bump the epoch unconditionally, or null.</param>
-    /// <param name="now">The time.</param>
     internal void Refresh(ConsumerGroup group, GroupRebalanceReason? reason, in DecisionTime now)
     {
         if (reason is not null || !ReferenceEquals(group.SeenTopics, context.Topics))
@@ -103,10 +101,7 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
     }
 
     /// <summary>Advances a member by one reconciliation step.</summary>
-    /// <param name="group">The group.</param>
-    /// <param name="memberId">The member.</param>
     /// <param name="owned">The partitions the member reports as owned; null if not reported.</param>
-    /// <param name="now">The time.</param>
     /// <returns>False if the member must rejoin.</returns>
     internal bool TryReconcile(ConsumerGroup group, string memberId, PartitionSet? owned, in DecisionTime now)
     {

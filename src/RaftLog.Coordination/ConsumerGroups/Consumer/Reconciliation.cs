@@ -11,7 +11,6 @@ internal static class Reconciliation
 {
     /// <summary>Computes a member's next assignment state.</summary>
     /// <param name="group">The member's group, with the latest target assignment.</param>
-    /// <param name="member">The member.</param>
     /// <param name="owned">The partitions the member reports as owned; null if not reported.</param>
     /// <returns>
     /// The next state; the current state if no progress is possible yet; null if the member must rejoin.

@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 namespace RaftLog.Coordination.ConsumerGroups.Records;
 
 /// <summary>A classic group (record type 2).</summary>
-/// <param name="GroupId">The group.</param>
 /// <param name="Stored">The latest stored generation; null for a tombstone.</param>
 public sealed record ClassicGroupRecord(string GroupId, StoredClassicGroup? Stored) : GroupRecord(GroupId)
 {
@@ -15,7 +14,6 @@ public sealed record ClassicGroupRecord(string GroupId, StoredClassicGroup? Stor
 /// <param name="ProtocolType">
 /// The protocol type, such as <c>consumer</c> or <c>connect</c>; empty if no member has ever joined.
 /// </param>
-/// <param name="Generation">The generation.</param>
 /// <param name="ProtocolName">The selected assignor; null in an empty group.</param>
 /// <param name="LeaderId">The group leader's member id; null in an empty group.</param>
 /// <param name="SinceMs">

@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 namespace RaftLog.Coordination.ConsumerGroups.Records;
 
 /// <summary>A consumer group (record type 3).</summary>
-/// <param name="GroupId">The group.</param>
 /// <param name="Stored">The group epoch; null when the group is deleted or downgraded.</param>
 public sealed record ConsumerGroupRecord(string GroupId, StoredConsumerGroup? Stored) : GroupRecord(GroupId)
 {
@@ -12,13 +11,10 @@ public sealed record ConsumerGroupRecord(string GroupId, StoredConsumerGroup? St
 }
 
 /// <summary>The group epoch, which is bumped whenever members, subscriptions or subscribed topics change.</summary>
-/// <param name="Epoch">The epoch.</param>
 /// <param name="MetadataHash">A hash of the subscribed topics at that time.</param>
 public sealed record StoredConsumerGroup(int Epoch, long MetadataHash);
 
 /// <summary>A member of a consumer group (record type 5).</summary>
-/// <param name="GroupId">The group.</param>
-/// <param name="MemberId">The member.</param>
 /// <param name="Stored">The member's metadata; null for a tombstone.</param>
 public sealed record ConsumerMemberRecord(string GroupId, string MemberId, ConsumerMemberMetadata? Stored)
     : GroupRecord(GroupId)
@@ -28,7 +24,6 @@ public sealed record ConsumerMemberRecord(string GroupId, string MemberId, Consu
 }
 
 /// <summary>The epoch of a group's target assignment (record type 6).</summary>
-/// <param name="GroupId">The group.</param>
 /// <param name="Stored">The epoch; null when the group is deleted or downgraded.</param>
 public sealed record TargetEpochRecord(string GroupId, StoredTargetEpoch? Stored) : GroupRecord(GroupId)
 {
@@ -42,8 +37,6 @@ public sealed record TargetEpochRecord(string GroupId, StoredTargetEpoch? Stored
 public sealed record StoredTargetEpoch(int Epoch, long MadeAtMs);
 
 /// <summary>A member's target assignment (record type 7).</summary>
-/// <param name="GroupId">The group.</param>
-/// <param name="MemberId">The member.</param>
 /// <param name="Target">The partitions; null for a tombstone.</param>
 public sealed record TargetAssignmentRecord(string GroupId, string MemberId, PartitionSet? Target)
     : GroupRecord(GroupId)
@@ -53,8 +46,6 @@ public sealed record TargetAssignmentRecord(string GroupId, string MemberId, Par
 }
 
 /// <summary>A member's current assignment (record type 8).</summary>
-/// <param name="GroupId">The group.</param>
-/// <param name="MemberId">The member.</param>
 /// <param name="Current">The member's epoch and partitions; null for a tombstone.</param>
 public sealed record CurrentAssignmentRecord(string GroupId, string MemberId, MemberAssignment? Current)
     : GroupRecord(GroupId)
@@ -64,7 +55,6 @@ public sealed record CurrentAssignmentRecord(string GroupId, string MemberId, Me
 }
 
 /// <summary>The topics that a regular expression matches (record type 16).</summary>
-/// <param name="GroupId">The group.</param>
 /// <param name="Pattern">The expression, as its subscribers wrote it.</param>
 /// <param name="Resolved">The topics; null once the last member stops using the expression.</param>
 public sealed record ResolvedPatternRecord(string GroupId, string Pattern, ResolvedPattern? Resolved)

@@ -59,7 +59,6 @@ internal sealed class ShareAssignment
     /// <summary>
     /// Every member gets its fewest partitions, so each partition has a member in any mix of clients.
     /// </summary>
-    /// <param name="memberId">The member.</param>
     /// <param name="software">The member's client library; null if unknown.</param>
     internal PartitionSet Of(string memberId, string? software) =>
         PartitionSet.Of(_fewest.Of(memberId).Concat(software == OwnClient ? _most.Of(memberId) : []));

@@ -40,7 +40,6 @@ public static class BackupDecisions
     /// <param name="seen">The state that the controller has compared with the store.</param>
     /// <param name="id">The new backup id.</param>
     /// <param name="token">The token of the first revision.</param>
-    /// <param name="nowMs">The time.</param>
     /// <param name="keepsOwnership">
     /// True if the old folder has only this cluster's history, so that it may delete there.
     /// </param>

@@ -8,7 +8,6 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 /// Handles preferred ElectLeaders (key 43), and finds partitions that are not led by their preferred leader. Writes no
 /// records: the current leader transfers leadership, and a Raft election follows.
 /// </summary>
-/// <param name="image">The metadata.</param>
 /// <param name="leaderOf">
 /// Returns a partition's leader, which may be more recent than the leader in the metadata.
 /// </param>

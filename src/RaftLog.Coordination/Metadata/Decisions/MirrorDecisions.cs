@@ -46,7 +46,6 @@ public static class MirrorDecisions
         ];
 
     /// <summary>Makes topics writable. Promoting all topics stops the mirror; promoting some excludes them.</summary>
-    /// <param name="image">The metadata.</param>
     /// <param name="source">The mirror's source.</param>
     /// <param name="patterns">See <see cref="TopicsToPromote"/>.</param>
     /// <param name="verified">The topics as they were when they were found to be complete; null to force.</param>

@@ -5,7 +5,6 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata.Decisions;
 
 /// <summary>Creates a mirror's topics, and makes their partition counts and configs follow the source.</summary>
-/// <param name="image">The metadata.</param>
 /// <param name="lookup">The controller's configs.</param>
 /// <param name="mirror">The mirror, which need not be in the metadata yet.</param>
 /// <param name="limits">The limits for new partitions.</param>

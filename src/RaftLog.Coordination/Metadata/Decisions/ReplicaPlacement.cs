@@ -69,7 +69,6 @@ internal static class ReplicaPlacement
     }
 
     /// <summary>Validates one partition's manual assignment and resolves its replicas.</summary>
-    /// <param name="image">The metadata.</param>
     /// <param name="brokers">The requested broker ids.</param>
     /// <param name="partition">The partition's number, for the message.</param>
     /// <param name="replicasOfOthers">

@@ -56,7 +56,6 @@ public static class RestoreDecisions
     /// <param name="lookup">The controller's configs.</param>
     /// <param name="sourceId">The backup id.</param>
     /// <param name="source">The metadata in the backup.</param>
-    /// <param name="order">The topics.</param>
     /// <param name="target">What the cluster keeps.</param>
     /// <param name="takenOver">The backups that the cluster takes over.</param>
     public static Decision<RestoreResult> RestoreCluster(

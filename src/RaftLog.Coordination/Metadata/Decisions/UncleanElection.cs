@@ -10,7 +10,6 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 /// Handles unclean ElectLeaders (key 43): a partition that has permanently lost its majority recovers from the best
 /// surviving log (ADR 0013).
 /// </summary>
-/// <param name="image">The metadata.</param>
 /// <param name="survey">The state of the replica logs on the live brokers.</param>
 internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
 {

@@ -53,7 +53,6 @@ internal sealed class WitnessPlacement
     /// is registered and gets no data replica, unless a rack with fewer of the votes is available.
     /// </summary>
     /// <param name="copies">The target's data replicas.</param>
-    /// <param name="partition">The partition.</param>
     /// <param name="planned">
     /// The broker that a plan has chosen; null or an unusable broker leaves the choice open.
     /// </param>

@@ -1,7 +1,6 @@
 namespace RaftLog.Coordination.Metadata.Records;
 
 /// <summary>Adds a new ACL.</summary>
-/// <param name="Acl">The ACL.</param>
 public sealed record AddAclRecord(StandardAcl Acl) : MetadataRecord
 {
     /// <inheritdoc/>

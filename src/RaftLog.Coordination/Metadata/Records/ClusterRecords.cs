@@ -22,7 +22,6 @@ public sealed record FeatureLevelRecord(string Name, short Level, long Epoch) : 
 }
 
 /// <summary>Registers a broker, or replaces its registration.</summary>
-/// <param name="Broker">The registration.</param>
 public sealed record RegisterBrokerRecord(BrokerImage Broker) : MetadataRecord
 {
     /// <inheritdoc/>
@@ -30,7 +29,6 @@ public sealed record RegisterBrokerRecord(BrokerImage Broker) : MetadataRecord
 }
 
 /// <summary>Fences or unfences a registered broker.</summary>
-/// <param name="Node">The broker.</param>
 /// <param name="IsFenced">True to fence, false to unfence.</param>
 public sealed record FenceBrokerRecord(NodeId Node, bool IsFenced) : MetadataRecord
 {
@@ -41,7 +39,6 @@ public sealed record FenceBrokerRecord(NodeId Node, bool IsFenced) : MetadataRec
 /// <summary>
 /// Removes a broker permanently. Its configs are deleted, and topic deletions no longer wait for its confirmation.
 /// </summary>
-/// <param name="Node">The broker.</param>
 public sealed record UnregisterBrokerRecord(NodeId Node) : MetadataRecord
 {
     /// <inheritdoc/>

@@ -17,7 +17,6 @@ public sealed record RemoveMirrorRecord(string Source) : MetadataRecord
 }
 
 /// <summary>Replaces a topic's origin. A topic gets one only in the entry that creates the topic.</summary>
-/// <param name="TopicId">The topic.</param>
 /// <param name="Mirror">The new value; null removes it.</param>
 public sealed record SetTopicMirrorRecord(Guid TopicId, TopicMirror? Mirror) : MetadataRecord
 {

@@ -4,7 +4,6 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata.Records;
 
 /// <summary>The new state of one partition.</summary>
-/// <param name="Group">The partition.</param>
 /// <param name="State">The state that its leader reported.</param>
 public readonly record struct PartitionStateRow(RaftGroupId Group, ReportedState State);
 
@@ -20,7 +19,6 @@ public sealed record PartitionStatesRecord(ImmutableArray<PartitionStateRow> Row
 }
 
 /// <summary>The reassignment target of one partition.</summary>
-/// <param name="Group">The partition.</param>
 /// <param name="Target">Its future voters, preferred leader first; not empty.</param>
 public readonly record struct PartitionTarget(RaftGroupId Group, ImmutableArray<ReplicaIdentity> Target);
 
@@ -33,8 +31,6 @@ public sealed record SetTargetsRecord(ImmutableArray<PartitionTarget> Rows) : Me
 }
 
 /// <summary>The replica that one partition recovers from.</summary>
-/// <param name="Group">The partition.</param>
-/// <param name="Survivor">The replica.</param>
 public readonly record struct SurvivorRow(RaftGroupId Group, PartitionSurvivor Survivor);
 
 /// <summary>
@@ -49,7 +45,6 @@ public sealed record SurvivorsRecord(ImmutableArray<SurvivorRow> Rows) : Metadat
 }
 
 /// <summary>A completed or cancelled reassignment.</summary>
-/// <param name="Group">The partition.</param>
 /// <param name="IsReached">True if the target becomes the assignment; false if the assignment is unchanged.</param>
 public readonly record struct EndedReassignment(RaftGroupId Group, bool IsReached);
 

@@ -4,7 +4,6 @@ using RaftLog.Primitives;
 namespace RaftLog.Coordination.Metadata.Records;
 
 /// <summary>One config set or removed.</summary>
-/// <param name="Name">The config.</param>
 /// <param name="Value">Its new value; null removes it.</param>
 public readonly record struct ConfigChange(string Name, string? Value);
 
@@ -27,7 +26,6 @@ public sealed record CreateTopicRecord(
 }
 
 /// <summary>Appends partitions to a topic.</summary>
-/// <param name="TopicId">The topic.</param>
 /// <param name="FirstPartition">
 /// The index of the first new partition, which equals the previous partition count.
 /// </param>
@@ -55,7 +53,6 @@ public sealed record DeleteTopicRecord(string Name, Guid TopicId) : MetadataReco
 }
 
 /// <summary>Confirms that a broker has deleted its replicas of these topics, or moved them to the trash.</summary>
-/// <param name="Node">The broker.</param>
 /// <param name="TopicIds">The deleted topics. Ids that are no longer tracked are ignored.</param>
 public sealed record ConfirmTopicDeletionsRecord(NodeId Node, ImmutableArray<Guid> TopicIds) : MetadataRecord
 {
@@ -64,7 +61,6 @@ public sealed record ConfirmTopicDeletionsRecord(NodeId Node, ImmutableArray<Gui
 }
 
 /// <summary>Sets or removes configs of a topic.</summary>
-/// <param name="TopicId">The topic.</param>
 /// <param name="Changes">At most one change per name. A null value removes the config.</param>
 public sealed record SetTopicConfigsRecord(Guid TopicId, ImmutableArray<ConfigChange> Changes) : MetadataRecord
 {

@@ -3,7 +3,6 @@ namespace RaftLog.Coordination.Metadata.Records;
 /// <summary>Sets or replaces a user's SCRAM credential. The first credential creates the user.</summary>
 /// <param name="User">The user's name.</param>
 /// <param name="Mechanism">The SCRAM mechanism.</param>
-/// <param name="Credential">The credential.</param>
 public sealed record SetScramCredentialRecord(string User, ScramMechanism Mechanism, ScramCredential Credential)
     : MetadataRecord
 {

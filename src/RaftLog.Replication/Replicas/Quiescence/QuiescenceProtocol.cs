@@ -9,7 +9,6 @@ namespace RaftLog.Replication.Replicas.Quiescence;
 /// leader quiesces. Any input to the core wakes the replica. At the end of that pump round the replica notifies the
 /// <c>PeerLivenessMonitor</c>, and a follower also notifies its leader. Used only on the pump.
 /// </summary>
-/// <param name="id">The group.</param>
 /// <param name="node">The Raft core.</param>
 /// <param name="pump">Receives the wake-ups from <paramref name="liveness"/>.</param>
 /// <param name="offer">Decides for a leader.</param>

@@ -14,10 +14,8 @@ internal sealed class RecoveredMembers
     private readonly RaftConfiguration? _reported;
     private readonly RaftConfiguration _initial;
 
-    /// <param name="log">The log.</param>
     /// <param name="initial">The members that the group was created with.</param>
     /// <param name="report">The membership from another source; null if there is none.</param>
-    /// <param name="self">The replica.</param>
     /// <exception cref="InvalidDataException">A configuration has an unknown format.</exception>
     internal RecoveredMembers(RecoveredLog log, RaftConfiguration initial, ReportedMembers? report, Member self)
     {

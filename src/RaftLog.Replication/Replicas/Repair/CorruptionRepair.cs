@@ -52,7 +52,6 @@ internal sealed class CorruptionRepair(
     private bool IsDispensable => !node.IsSuspect && node.CommitIndex > node.AckableIndex;
 
     /// <summary>True if no other source has the start of a corrupt range. Thread-safe.</summary>
-    /// <param name="corruption">The range.</param>
     /// <param name="isUploaded">True if the object store has the range.</param>
     internal bool IsLost(LogCorruption corruption, bool isUploaded) =>
         (_isOnlyCopy && !isUploaded) || ranges.IsLost(corruption);

@@ -144,7 +144,6 @@ internal sealed class EntryFetcher(
     /// <summary>
     /// Completes the fetch if the block begins at the start of the range. Otherwise records where the block begins.
     /// </summary>
-    /// <param name="fetch">The fetch.</param>
     /// <param name="block">The received entries.</param>
     /// <param name="hasAnchor">True if the source confirmed that its log contains the request's anchor entry.</param>
     private bool TryAccept(Fetch fetch, EntryBlock block, bool hasAnchor)

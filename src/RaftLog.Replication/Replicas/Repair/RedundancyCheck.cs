@@ -18,7 +18,6 @@ internal static class RedundancyCheck
     /// refills this replica.
     /// </summary>
     /// <param name="configuration">The active configuration.</param>
-    /// <param name="self">The replica.</param>
     /// <param name="isAlive">Selects the brokers to count; null counts all.</param>
     internal static bool OthersFormMajority(
         RaftConfiguration configuration,

@@ -10,7 +10,6 @@ internal sealed class RepairScheduler(ReplicaPump pump, ClosedLog closed, TimePr
 {
     internal TimeProvider Time => time;
 
-    /// <param name="step">The step.</param>
     /// <param name="abandoned">Runs instead if the replica has stopped for another reason.</param>
     internal void Post(Action step, Action? abandoned = null) =>
         pump.Post(step, () => (closed.IsClosedForRepair ? step : abandoned)?.Invoke());

@@ -25,7 +25,6 @@ internal sealed class RepairSource(
     private readonly PartitionLog _log = log.Store;
 
     /// <summary>Checks a request on the pump. Returns the blocking work that responds; null to ignore it.</summary>
-    /// <param name="message">The request.</param>
     /// <param name="logStartOffset">
     /// A replica that has deleted only the entries below this offset has no <see cref="MissingSegments"/>. It may know
     /// of the trim only from one of the <see cref="TrimNotices"/>.
@@ -178,7 +177,6 @@ internal sealed class RepairSource(
         }
     }
 
-    /// <param name="Request">The request.</param>
     /// <param name="Last">The last local index that is known to match the requester's log.</param>
     /// <param name="IsOpen">False if the log is closed for corruption.</param>
     /// <param name="MustWait">True if the local entries may be sent only later.</param>

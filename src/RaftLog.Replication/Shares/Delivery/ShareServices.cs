@@ -6,7 +6,6 @@ namespace RaftLog.Replication.Shares.Delivery;
 /// <summary>The objects that the share deliveries of all partitions on a broker have in common.</summary>
 /// <param name="Calendar">The clock of locks and due times.</param>
 /// <param name="Io">Runs the reads that may block or decompress.</param>
-/// <param name="Logger">The logger.</param>
 internal sealed record ShareServices(TimeProvider Calendar, IIoScheduler Io, ILogger Logger)
 {
     internal SuspectLocks Suspects { get; } = new();

@@ -6,7 +6,6 @@ using RaftLog.Storage.Log;
 namespace RaftLog.Replication.Tiering.Uploads;
 
 /// <summary>Copies stable entries from the local log into one object, in short steps. Blocks.</summary>
-/// <param name="partition">The partition.</param>
 /// <param name="source">Its log.</param>
 /// <param name="writer">The empty object.</param>
 /// <param name="from">The start. Entries below the log start offset are skipped.</param>

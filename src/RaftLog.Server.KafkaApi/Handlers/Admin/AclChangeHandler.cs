@@ -18,7 +18,6 @@ internal abstract class AclChangeHandler<TRequest, TResponse>(IAuthorizer author
 {
     private const string NoAuthorizer = "No Authorizer is configured.";
 
-    /// <inheritdoc/>
     protected sealed override async Task<TResponse> ProcessAsync(RequestContext context, TRequest request)
     {
         if (!authorizer.AllowsCluster(context, AclOperation.Alter))
@@ -29,7 +28,6 @@ internal abstract class AclChangeHandler<TRequest, TResponse>(IAuthorizer author
         return ResponseOf(request, ErrorCode.SecurityDisabled, NoAuthorizer);
     }
 
-    /// <inheritdoc/>
     protected sealed override TResponse BuildErrorResponse(RequestContext context, TRequest request, ErrorCode error)
     {
         context.RecordError(error);

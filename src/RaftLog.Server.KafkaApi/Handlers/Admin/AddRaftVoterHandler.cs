@@ -22,7 +22,6 @@ internal sealed class AddRaftVoterHandler(
     ILogger logger
 ) : AsyncRequestHandler<AddRaftVoterRequest, AddRaftVoterResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<AddRaftVoterResponse> ProcessAsync(
         RequestContext context,
         AddRaftVoterRequest request
@@ -47,7 +46,6 @@ internal sealed class AddRaftVoterHandler(
         return ResponseOf(context, ErrorCode.None, null);
     }
 
-    /// <inheritdoc/>
     protected override AddRaftVoterResponse BuildErrorResponse(
         RequestContext context,
         AddRaftVoterRequest request,

@@ -17,7 +17,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 internal sealed class AlterClientQuotasHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : AsyncRequestHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<AlterClientQuotasResponse> ProcessAsync(
         RequestContext context,
         AlterClientQuotasRequest request
@@ -56,7 +55,6 @@ internal sealed class AlterClientQuotasHandler(IAuthorizer authorizer, MetadataW
         return response;
     }
 
-    /// <inheritdoc/>
     protected override AlterClientQuotasResponse BuildErrorResponse(
         RequestContext context,
         AlterClientQuotasRequest request,

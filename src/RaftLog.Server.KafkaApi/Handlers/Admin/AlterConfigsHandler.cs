@@ -26,7 +26,6 @@ internal sealed class AlterConfigsHandler(
         logger
     )
 {
-    /// <inheritdoc/>
     protected override IEnumerable<(ConfigResource Resource, ResourceReplacement Change)> ChangesOf(
         AlterConfigsRequest request
     ) =>
@@ -40,14 +39,12 @@ internal sealed class AlterConfigsHandler(
             return (resource, new ResourceReplacement(resource, [.. configs]));
         });
 
-    /// <inheritdoc/>
     protected override Decision<ImmutableArray<AlterConfigsResult>> Decide(
         MetadataMachine machine,
         AlterConfigsRequest request,
         ImmutableArray<ResourceReplacement> changes
     ) => machine.DecideAlterConfigs(changes, request.ValidateOnly);
 
-    /// <inheritdoc/>
     protected override AlterConfigsResponse ResponseOf(IEnumerable<AlterConfigsResult> results) =>
         new()
         {

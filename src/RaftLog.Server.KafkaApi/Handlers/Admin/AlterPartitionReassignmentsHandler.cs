@@ -18,7 +18,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 internal sealed class AlterPartitionReassignmentsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : AsyncRequestHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<AlterPartitionReassignmentsResponse> ProcessAsync(
         RequestContext context,
         AlterPartitionReassignmentsRequest request
@@ -70,7 +69,6 @@ internal sealed class AlterPartitionReassignmentsHandler(IAuthorizer authorizer,
         return response;
     }
 
-    /// <inheritdoc/>
     protected override AlterPartitionReassignmentsResponse BuildErrorResponse(
         RequestContext context,
         AlterPartitionReassignmentsRequest request,

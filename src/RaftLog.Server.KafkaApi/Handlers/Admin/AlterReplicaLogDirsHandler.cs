@@ -19,7 +19,6 @@ internal sealed class AlterReplicaLogDirsHandler(
     ILogDirectories logDirectories
 ) : SyncRequestHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>
 {
-    /// <inheritdoc/>
     protected override AlterReplicaLogDirsResponse Process(
         RequestContext context,
         AlterReplicaLogDirsRequest request
@@ -28,7 +27,6 @@ internal sealed class AlterReplicaLogDirsHandler(
             ? Build(context, request, ErrorOf)
             : BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
 
-    /// <inheritdoc/>
     protected override AlterReplicaLogDirsResponse BuildErrorResponse(
         RequestContext context,
         AlterReplicaLogDirsRequest request,

@@ -19,7 +19,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 internal sealed class AlterUserScramCredentialsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : AsyncRequestHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<AlterUserScramCredentialsResponse> ProcessAsync(
         RequestContext context,
         AlterUserScramCredentialsRequest request
@@ -52,7 +51,6 @@ internal sealed class AlterUserScramCredentialsHandler(IAuthorizer authorizer, M
         return new AlterUserScramCredentialsResponse { Results = [.. rows] };
     }
 
-    /// <inheritdoc/>
     protected override AlterUserScramCredentialsResponse BuildErrorResponse(
         RequestContext context,
         AlterUserScramCredentialsRequest request,

@@ -25,7 +25,6 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
 {
-    /// <inheritdoc/>
     protected sealed override async Task<TResponse> ProcessAsync(RequestContext context, TRequest request)
     {
         var changes = ChangesOf(request).ToList();
@@ -61,7 +60,6 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(
         return ResponseOf(responses);
     }
 
-    /// <inheritdoc/>
     protected sealed override TResponse BuildErrorResponse(RequestContext context, TRequest request, ErrorCode error) =>
         ResponseOf(
             ChangesOf(request)

@@ -17,7 +17,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 internal sealed class CreateAclsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : AclChangeHandler<CreateAclsRequest, CreateAclsResponse>(authorizer, logger)
 {
-    /// <inheritdoc/>
     protected override async Task<CreateAclsResponse> ChangeAsync(RequestContext context, CreateAclsRequest request)
     {
         ImmutableArray<StandardAcl> rules = [.. request.Creations.Select(AccessRuleMapping.RuleOf)];
@@ -38,7 +37,6 @@ internal sealed class CreateAclsHandler(IAuthorizer authorizer, MetadataWriter w
         return response;
     }
 
-    /// <inheritdoc/>
     protected override CreateAclsResponse ResponseOf(CreateAclsRequest request, ErrorCode error, string? message) =>
         new()
         {

@@ -22,7 +22,6 @@ internal sealed class CreatePartitionsHandler(
 {
     private const short StrictQuotaFromVersion = 3;
 
-    /// <inheritdoc/>
     protected override async Task<CreatePartitionsResponse> ProcessAsync(
         RequestContext context,
         CreatePartitionsRequest request
@@ -69,7 +68,6 @@ internal sealed class CreatePartitionsHandler(
         return response;
     }
 
-    /// <inheritdoc/>
     protected override CreatePartitionsResponse BuildErrorResponse(
         RequestContext context,
         CreatePartitionsRequest request,

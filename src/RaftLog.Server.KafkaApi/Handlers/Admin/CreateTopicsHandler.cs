@@ -27,7 +27,6 @@ internal sealed class CreateTopicsHandler(
 {
     private const short StrictQuotaFromVersion = 6;
 
-    /// <inheritdoc/>
     protected override async Task<CreateTopicsResponse> ProcessAsync(
         RequestContext context,
         CreateTopicsRequest request
@@ -71,7 +70,6 @@ internal sealed class CreateTopicsHandler(
         return response;
     }
 
-    /// <inheritdoc/>
     protected override CreateTopicsResponse BuildErrorResponse(
         RequestContext context,
         CreateTopicsRequest request,

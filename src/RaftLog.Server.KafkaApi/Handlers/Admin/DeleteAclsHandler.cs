@@ -14,7 +14,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 internal sealed class DeleteAclsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : AclChangeHandler<DeleteAclsRequest, DeleteAclsResponse>(authorizer, logger)
 {
-    /// <inheritdoc/>
     protected override async Task<DeleteAclsResponse> ChangeAsync(RequestContext context, DeleteAclsRequest request)
     {
         ImmutableArray<StandardAclFilter> filters = [.. request.Filters.Select(AccessRuleMapping.FilterOf)];
@@ -40,7 +39,6 @@ internal sealed class DeleteAclsHandler(IAuthorizer authorizer, MetadataWriter w
         return response;
     }
 
-    /// <inheritdoc/>
     protected override DeleteAclsResponse ResponseOf(DeleteAclsRequest request, ErrorCode error, string? message) =>
         new()
         {

@@ -28,7 +28,6 @@ internal sealed class DeleteRecordsHandler(
 {
     private const long NoLowWatermark = -1;
 
-    /// <inheritdoc/>
     protected override async Task<DeleteRecordsResponse> ProcessAsync(
         RequestContext context,
         DeleteRecordsRequest request
@@ -58,7 +57,6 @@ internal sealed class DeleteRecordsHandler(
         return response;
     }
 
-    /// <inheritdoc/>
     protected override DeleteRecordsResponse BuildErrorResponse(
         RequestContext context,
         DeleteRecordsRequest request,

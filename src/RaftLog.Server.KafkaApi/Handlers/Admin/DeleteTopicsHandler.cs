@@ -29,7 +29,6 @@ internal sealed class DeleteTopicsHandler(
     private const short StrictQuotaFromVersion = 5;
     private const short IdsFromVersion = 6;
 
-    /// <inheritdoc/>
     protected override async Task<DeleteTopicsResponse> ProcessAsync(
         RequestContext context,
         DeleteTopicsRequest request
@@ -66,7 +65,6 @@ internal sealed class DeleteTopicsHandler(
                 : (ErrorCode.UnknownTopicOrPartition, KafkaErrorMessages.Of(ErrorCode.UnknownTopicOrPartition));
     }
 
-    /// <inheritdoc/>
     protected override DeleteTopicsResponse BuildErrorResponse(
         RequestContext context,
         DeleteTopicsRequest request,

@@ -18,7 +18,6 @@ internal sealed class DescribeAclsHandler(IAuthorizer authorizer, IClusterMetada
     /// <summary>Kafka's exact message for this API. CreateAcls and DeleteAcls use a shorter one.</summary>
     private const string NoAuthorizer = "No Authorizer is configured on the broker";
 
-    /// <inheritdoc/>
     protected override DescribeAclsResponse Process(RequestContext context, DescribeAclsRequest request)
     {
         if (!authorizer.AllowsCluster(context, AclOperation.Describe))
@@ -44,7 +43,6 @@ internal sealed class DescribeAclsHandler(IAuthorizer authorizer, IClusterMetada
         };
     }
 
-    /// <inheritdoc/>
     protected override DescribeAclsResponse BuildErrorResponse(
         RequestContext context,
         DescribeAclsRequest request,

@@ -15,7 +15,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 internal sealed class DescribeClientQuotasHandler(IAuthorizer authorizer, IClusterMetadata cluster)
     : SyncRequestHandler<DescribeClientQuotasRequest, DescribeClientQuotasResponse>
 {
-    /// <inheritdoc/>
     protected override DescribeClientQuotasResponse Process(RequestContext context, DescribeClientQuotasRequest request)
     {
         if (!authorizer.AllowsCluster(context, AclOperation.DescribeConfigs))
@@ -29,7 +28,6 @@ internal sealed class DescribeClientQuotasHandler(IAuthorizer authorizer, IClust
         };
     }
 
-    /// <inheritdoc/>
     protected override DescribeClientQuotasResponse BuildErrorResponse(
         RequestContext context,
         DescribeClientQuotasRequest request,

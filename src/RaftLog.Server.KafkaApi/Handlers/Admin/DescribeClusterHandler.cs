@@ -24,7 +24,6 @@ internal sealed class DescribeClusterHandler(
     private const string WrongEndpoint =
         "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER";
 
-    /// <inheritdoc/>
     protected override async Task<DescribeClusterResponse> ProcessAsync(
         RequestContext context,
         DescribeClusterRequest request
@@ -76,7 +75,6 @@ internal sealed class DescribeClusterHandler(
         return response;
     }
 
-    /// <inheritdoc/>
     protected override DescribeClusterResponse BuildErrorResponse(
         RequestContext context,
         DescribeClusterRequest request,

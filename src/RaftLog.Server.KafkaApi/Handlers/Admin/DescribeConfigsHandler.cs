@@ -26,7 +26,6 @@ internal sealed class DescribeConfigsHandler(
 
     private readonly ConfigDescriber _describer = new(cluster.Configs);
 
-    /// <inheritdoc/>
     protected override DescribeConfigsResponse Process(RequestContext context, DescribeConfigsRequest request)
     {
         if (request.Resources.Count(static row => row.ResourceType == (sbyte)ConfigResourceType.Group) > GroupsMax)
@@ -61,7 +60,6 @@ internal sealed class DescribeConfigsHandler(
         return response;
     }
 
-    /// <inheritdoc/>
     protected override DescribeConfigsResponse BuildErrorResponse(
         RequestContext context,
         DescribeConfigsRequest request,

@@ -15,7 +15,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 internal sealed class DescribeLogDirsHandler(IAuthorizer authorizer, ILogDirectories logDirectories)
     : SyncRequestHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>
 {
-    /// <inheritdoc/>
     protected override DescribeLogDirsResponse Process(RequestContext context, DescribeLogDirsRequest request)
     {
         if (!authorizer.AllowsCluster(context, AclOperation.Describe))
@@ -46,7 +45,6 @@ internal sealed class DescribeLogDirsHandler(IAuthorizer authorizer, ILogDirecto
         return new DescribeLogDirsResponse { Results = [directory] };
     }
 
-    /// <inheritdoc/>
     protected override DescribeLogDirsResponse BuildErrorResponse(
         RequestContext context,
         DescribeLogDirsRequest request,

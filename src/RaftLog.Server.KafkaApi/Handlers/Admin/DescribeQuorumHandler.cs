@@ -26,7 +26,6 @@ internal sealed class DescribeQuorumHandler(
     ILogger logger
 ) : AsyncRequestHandler<DescribeQuorumRequest, DescribeQuorumResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<DescribeQuorumResponse> ProcessAsync(
         RequestContext context,
         DescribeQuorumRequest request
@@ -50,7 +49,6 @@ internal sealed class DescribeQuorumHandler(
         return response;
     }
 
-    /// <inheritdoc/>
     protected override DescribeQuorumResponse BuildErrorResponse(
         RequestContext context,
         DescribeQuorumRequest request,

@@ -23,7 +23,6 @@ internal sealed class DescribeTopicPartitionsHandler(
     /// <summary>Kafka's <c>max.request.partition.size.limit</c>.</summary>
     private const int PartitionsPerResponseMax = 2000;
 
-    /// <inheritdoc/>
     protected override Task<Func<DescribeTopicPartitionsResponse>> PrepareAsync(
         RequestContext context,
         DescribeTopicPartitionsRequest request
@@ -66,7 +65,6 @@ internal sealed class DescribeTopicPartitionsHandler(
         return response;
     }
 
-    /// <inheritdoc/>
     protected override DescribeTopicPartitionsResponse BuildErrorResponse(
         RequestContext context,
         DescribeTopicPartitionsRequest request,

@@ -13,7 +13,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 internal sealed class DescribeUserScramCredentialsHandler(IAuthorizer authorizer, IClusterMetadata cluster)
     : SyncRequestHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>
 {
-    /// <inheritdoc/>
     protected override DescribeUserScramCredentialsResponse Process(
         RequestContext context,
         DescribeUserScramCredentialsRequest request
@@ -32,7 +31,6 @@ internal sealed class DescribeUserScramCredentialsHandler(IAuthorizer authorizer
         return new DescribeUserScramCredentialsResponse { Results = [.. rows] };
     }
 
-    /// <inheritdoc/>
     protected override DescribeUserScramCredentialsResponse BuildErrorResponse(
         RequestContext context,
         DescribeUserScramCredentialsRequest request,

@@ -26,7 +26,6 @@ internal sealed class ElectLeadersHandler(
     ILogger logger
 ) : AsyncRequestHandler<ElectLeadersRequest, ElectLeadersResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<ElectLeadersResponse> ProcessAsync(
         RequestContext context,
         ElectLeadersRequest request
@@ -66,7 +65,6 @@ internal sealed class ElectLeadersHandler(
         return response;
     }
 
-    /// <inheritdoc/>
     protected override ElectLeadersResponse BuildErrorResponse(
         RequestContext context,
         ElectLeadersRequest request,

@@ -26,7 +26,6 @@ internal sealed class IncrementalAlterConfigsHandler(
         logger
     )
 {
-    /// <inheritdoc/>
     protected override IEnumerable<(ConfigResource Resource, ResourceAlterations Change)> ChangesOf(
         IncrementalAlterConfigsRequest request
     ) =>
@@ -41,14 +40,12 @@ internal sealed class IncrementalAlterConfigsHandler(
             return (resource, new ResourceAlterations(resource, [.. changes]));
         });
 
-    /// <inheritdoc/>
     protected override Decision<ImmutableArray<AlterConfigsResult>> Decide(
         MetadataMachine machine,
         IncrementalAlterConfigsRequest request,
         ImmutableArray<ResourceAlterations> changes
     ) => machine.DecideIncrementalAlterConfigs(changes, request.ValidateOnly);
 
-    /// <inheritdoc/>
     protected override IncrementalAlterConfigsResponse ResponseOf(IEnumerable<AlterConfigsResult> results) =>
         new()
         {

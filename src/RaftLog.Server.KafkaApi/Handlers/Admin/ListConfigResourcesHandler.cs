@@ -25,7 +25,6 @@ internal sealed class ListConfigResourcesHandler(IAuthorizer authorizer, ICluste
         ConfigResourceType.Group,
     ];
 
-    /// <inheritdoc/>
     protected override ListConfigResourcesResponse Process(RequestContext context, ListConfigResourcesRequest request)
     {
         if (!authorizer.AllowsCluster(context, AclOperation.DescribeConfigs))
@@ -55,7 +54,6 @@ internal sealed class ListConfigResourcesHandler(IAuthorizer authorizer, ICluste
         return response;
     }
 
-    /// <inheritdoc/>
     protected override ListConfigResourcesResponse BuildErrorResponse(
         RequestContext context,
         ListConfigResourcesRequest request,

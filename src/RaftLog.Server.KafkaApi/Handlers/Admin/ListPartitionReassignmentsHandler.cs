@@ -15,7 +15,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 internal sealed class ListPartitionReassignmentsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : AsyncRequestHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<ListPartitionReassignmentsResponse> ProcessAsync(
         RequestContext context,
         ListPartitionReassignmentsRequest request
@@ -41,7 +40,6 @@ internal sealed class ListPartitionReassignmentsHandler(IAuthorizer authorizer, 
         return response;
     }
 
-    /// <inheritdoc/>
     protected override ListPartitionReassignmentsResponse BuildErrorResponse(
         RequestContext context,
         ListPartitionReassignmentsRequest request,

@@ -7,7 +7,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 internal sealed class MetadataWriter(IClusterMetadata cluster, TimeProvider time)
 {
     /// <summary>Runs a controller decision and waits for its commit, up to the client's timeout.</summary>
-    /// <param name="decide">The decision.</param>
     /// <param name="timeoutMs">The client's timeout.</param>
     /// <param name="committed">
     /// Called with the old metadata, the new metadata and the result, even if the client is no longer waiting.

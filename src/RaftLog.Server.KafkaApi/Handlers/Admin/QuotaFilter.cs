@@ -18,7 +18,6 @@ internal sealed class QuotaFilter
     private QuotaFilter(bool isStrict) => _isStrict = isStrict;
 
     /// <summary>Reads the filter of a request.</summary>
-    /// <param name="request">The request.</param>
     /// <param name="rejection">The validation error, in Kafka's wording.</param>
     /// <returns>The filter, or null if it is invalid.</returns>
     internal static QuotaFilter? Read(DescribeClientQuotasRequest request, out (ErrorCode Error, string Text) rejection)

@@ -22,7 +22,6 @@ internal sealed class RemoveRaftVoterHandler(
     ILogger logger
 ) : AsyncRequestHandler<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<RemoveRaftVoterResponse> ProcessAsync(
         RequestContext context,
         RemoveRaftVoterRequest request
@@ -47,7 +46,6 @@ internal sealed class RemoveRaftVoterHandler(
         return ResponseOf(context, ErrorCode.None, null);
     }
 
-    /// <inheritdoc/>
     protected override RemoveRaftVoterResponse BuildErrorResponse(
         RequestContext context,
         RemoveRaftVoterRequest request,

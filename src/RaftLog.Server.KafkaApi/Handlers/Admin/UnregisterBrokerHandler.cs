@@ -16,7 +16,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 internal sealed class UnregisterBrokerHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : AsyncRequestHandler<UnregisterBrokerRequest, UnregisterBrokerResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<UnregisterBrokerResponse> ProcessAsync(
         RequestContext context,
         UnregisterBrokerRequest request
@@ -34,7 +33,6 @@ internal sealed class UnregisterBrokerHandler(IAuthorizer authorizer, MetadataWr
         return new UnregisterBrokerResponse { ErrorCode = result.Error, ErrorMessage = result.Message };
     }
 
-    /// <inheritdoc/>
     protected override UnregisterBrokerResponse BuildErrorResponse(
         RequestContext context,
         UnregisterBrokerRequest request,

@@ -21,7 +21,6 @@ internal sealed class UpdateFeaturesHandler(IAuthorizer authorizer, MetadataWrit
     private const sbyte UpgradeTypeMax = 3;
     private const short ListsFeaturesUntilVersion = 1;
 
-    /// <inheritdoc/>
     protected override async Task<UpdateFeaturesResponse> ProcessAsync(
         RequestContext context,
         UpdateFeaturesRequest request
@@ -59,7 +58,6 @@ internal sealed class UpdateFeaturesHandler(IAuthorizer authorizer, MetadataWrit
         return response;
     }
 
-    /// <inheritdoc/>
     protected override UpdateFeaturesResponse BuildErrorResponse(
         RequestContext context,
         UpdateFeaturesRequest request,

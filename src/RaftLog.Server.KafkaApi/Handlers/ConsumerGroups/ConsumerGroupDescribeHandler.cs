@@ -14,7 +14,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 internal sealed class ConsumerGroupDescribeHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : RequestHandler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>
 {
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, ConsumerGroupDescribeRequest request)
     {
         var groups = request.GroupIds;
@@ -41,7 +40,6 @@ internal sealed class ConsumerGroupDescribeHandler(IAuthorizer authorizer, Group
         fanOut.Start();
     }
 
-    /// <inheritdoc/>
     protected override ConsumerGroupDescribeResponse BuildErrorResponse(
         RequestContext context,
         ConsumerGroupDescribeRequest request,

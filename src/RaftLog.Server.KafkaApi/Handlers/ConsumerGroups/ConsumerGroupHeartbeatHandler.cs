@@ -25,7 +25,6 @@ internal sealed class ConsumerGroupHeartbeatHandler(
     ILogger logger
 ) : GroupHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(coordinator)
 {
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, ConsumerGroupHeartbeatRequest request)
     {
         if (cluster.Image.Features.GetValueOrDefault(ClusterFeatures.GroupVersion) < ClusterFeatures.GroupVersionLevel)
@@ -60,14 +59,12 @@ internal sealed class ConsumerGroupHeartbeatHandler(
         new HeartbeatCall(this, context, request, lookup: null).Post();
     }
 
-    /// <inheritdoc/>
     protected override ConsumerGroupHeartbeatResponse BuildErrorResponse(
         RequestContext context,
         ConsumerGroupHeartbeatRequest request,
         ErrorCode error
     ) => new() { ErrorCode = error };
 
-    /// <inheritdoc/>
     protected override ErrorCode ErrorOf(ConsumerGroupHeartbeatResponse response) => response.ErrorCode;
 
     /// <summary>

@@ -18,7 +18,6 @@ internal sealed class DeleteGroupsHandler(
     ILogger logger
 ) : AsyncRequestHandler<DeleteGroupsRequest, DeleteGroupsResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<DeleteGroupsResponse> ProcessAsync(
         RequestContext context,
         DeleteGroupsRequest request
@@ -57,7 +56,6 @@ internal sealed class DeleteGroupsHandler(
         return response;
     }
 
-    /// <inheritdoc/>
     protected override DeleteGroupsResponse BuildErrorResponse(
         RequestContext context,
         DeleteGroupsRequest request,

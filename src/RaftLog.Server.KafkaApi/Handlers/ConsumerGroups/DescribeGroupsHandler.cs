@@ -14,7 +14,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 internal sealed class DescribeGroupsHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : RequestHandler<DescribeGroupsRequest, DescribeGroupsResponse>
 {
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, DescribeGroupsRequest request)
     {
         var groups = request.Groups;
@@ -38,7 +37,6 @@ internal sealed class DescribeGroupsHandler(IAuthorizer authorizer, GroupCoordin
         fanOut.Start();
     }
 
-    /// <inheritdoc/>
     protected override DescribeGroupsResponse BuildErrorResponse(
         RequestContext context,
         DescribeGroupsRequest request,

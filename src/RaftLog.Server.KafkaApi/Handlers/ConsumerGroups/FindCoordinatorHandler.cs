@@ -39,7 +39,6 @@ internal sealed class FindCoordinatorHandler(
     /// </summary>
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(5);
 
-    /// <inheritdoc/>
     protected override async Task<FindCoordinatorResponse> ProcessAsync(
         RequestContext context,
         FindCoordinatorRequest request
@@ -69,7 +68,6 @@ internal sealed class FindCoordinatorHandler(
         return ResponseOf(context, rows);
     }
 
-    /// <inheritdoc/>
     protected override FindCoordinatorResponse BuildErrorResponse(
         RequestContext context,
         FindCoordinatorRequest request,

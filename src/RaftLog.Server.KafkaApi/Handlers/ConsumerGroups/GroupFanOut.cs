@@ -12,7 +12,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 /// </summary>
 /// <typeparam name="TRow">The response row for one group.</typeparam>
 /// <param name="groups">Routes calls to the coordinators.</param>
-/// <param name="context">The request.</param>
 /// <param name="count">The number of response rows.</param>
 /// <param name="respond">Sends the response, given all rows in request order.</param>
 internal sealed class GroupFanOut<TRow>(
@@ -60,13 +59,11 @@ internal sealed class GroupFanOut<TRow>(
         Release();
     }
 
-    /// <inheritdoc/>
     public void Abandon()
     {
         // Nothing to cancel: outstanding calls complete quickly.
     }
 
-    /// <inheritdoc/>
     public void CompleteEarly()
     {
         foreach (var call in _calls)

@@ -40,7 +40,6 @@ internal abstract class GroupHandler<TRequest, TResponse>(GroupCoordinator coord
     }
 
     /// <summary>Submits the request to the group's coordinator and responds with the result.</summary>
-    /// <param name="context">The request.</param>
     /// <param name="groupId">The group id.</param>
     /// <param name="groupRequest">The request, or the part that the handler has not already rejected.</param>
     /// <param name="decide">The decision to run on the coordinator.</param>

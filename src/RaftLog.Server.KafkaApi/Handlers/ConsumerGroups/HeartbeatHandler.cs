@@ -13,7 +13,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 internal sealed class HeartbeatHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : GroupHandler<HeartbeatRequest, HeartbeatResponse>(coordinator)
 {
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, HeartbeatRequest request)
     {
         if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
@@ -32,7 +31,6 @@ internal sealed class HeartbeatHandler(IAuthorizer authorizer, GroupCoordinator 
         );
     }
 
-    /// <inheritdoc/>
     protected override HeartbeatResponse BuildErrorResponse(
         RequestContext context,
         HeartbeatRequest request,
@@ -42,6 +40,5 @@ internal sealed class HeartbeatHandler(IAuthorizer authorizer, GroupCoordinator 
         // generation.
         new() { ErrorCode = error == ErrorCode.CoordinatorLoadInProgress ? ErrorCode.None : error };
 
-    /// <inheritdoc/>
     protected override ErrorCode ErrorOf(HeartbeatResponse response) => response.ErrorCode;
 }

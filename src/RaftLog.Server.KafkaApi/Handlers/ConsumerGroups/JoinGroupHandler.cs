@@ -20,7 +20,6 @@ internal sealed class JoinGroupHandler(IAuthorizer authorizer, GroupCoordinator 
 {
     private const int NoGeneration = -1;
 
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, JoinGroupRequest request)
     {
         if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
@@ -41,7 +40,6 @@ internal sealed class JoinGroupHandler(IAuthorizer authorizer, GroupCoordinator 
         );
     }
 
-    /// <inheritdoc/>
     protected override JoinGroupResponse BuildErrorResponse(
         RequestContext context,
         JoinGroupRequest request,
@@ -55,6 +53,5 @@ internal sealed class JoinGroupHandler(IAuthorizer authorizer, GroupCoordinator 
             ProtocolName = "",
         };
 
-    /// <inheritdoc/>
     protected override ErrorCode ErrorOf(JoinGroupResponse response) => response.ErrorCode;
 }

@@ -15,7 +15,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 internal sealed class LeaveGroupHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : GroupHandler<LeaveGroupRequest, LeaveGroupResponse>(coordinator)
 {
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, LeaveGroupRequest request)
     {
         if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
@@ -33,14 +32,12 @@ internal sealed class LeaveGroupHandler(IAuthorizer authorizer, GroupCoordinator
         );
     }
 
-    /// <inheritdoc/>
     protected override LeaveGroupResponse BuildErrorResponse(
         RequestContext context,
         LeaveGroupRequest request,
         ErrorCode error
     ) => new() { ErrorCode = error };
 
-    /// <inheritdoc/>
     protected override ErrorCode ErrorOf(LeaveGroupResponse response) =>
         response.ErrorCode != ErrorCode.None
             ? response.ErrorCode

@@ -14,7 +14,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 internal sealed class ListGroupsHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : RequestHandler<ListGroupsRequest, ListGroupsResponse>
 {
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, ListGroupsRequest request)
     {
         var shards = coordinator.LeaderShards.ToList();
@@ -26,7 +25,6 @@ internal sealed class ListGroupsHandler(IAuthorizer authorizer, GroupCoordinator
         fanOut.Start();
     }
 
-    /// <inheritdoc/>
     protected override ListGroupsResponse BuildErrorResponse(
         RequestContext context,
         ListGroupsRequest request,

@@ -22,7 +22,6 @@ internal sealed class OffsetCommitHandler(
 {
     private const short TopicIdsFromVersion = 10;
 
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, OffsetCommitRequest request)
     {
         if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
@@ -49,14 +48,12 @@ internal sealed class OffsetCommitHandler(
         );
     }
 
-    /// <inheritdoc/>
     protected override OffsetCommitResponse BuildErrorResponse(
         RequestContext context,
         OffsetCommitRequest request,
         ErrorCode error
     ) => FilteredOffsetCommit.ErrorResponse(request, error);
 
-    /// <inheritdoc/>
     protected override ErrorCode ErrorOf(OffsetCommitResponse response) =>
         response
             .Topics.SelectMany(static topic => topic.Partitions)

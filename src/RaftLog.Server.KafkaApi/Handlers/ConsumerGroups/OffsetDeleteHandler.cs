@@ -19,7 +19,6 @@ internal sealed class OffsetDeleteHandler(
     GroupCoordinator coordinator
 ) : GroupHandler<OffsetDeleteRequest, OffsetDeleteResponse>(coordinator)
 {
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, OffsetDeleteRequest request)
     {
         if (!authorizer.AllowsGroup(context, AclOperation.Delete, request.GroupId))
@@ -39,14 +38,12 @@ internal sealed class OffsetDeleteHandler(
         );
     }
 
-    /// <inheritdoc/>
     protected override OffsetDeleteResponse BuildErrorResponse(
         RequestContext context,
         OffsetDeleteRequest request,
         ErrorCode error
     ) => new() { ErrorCode = error };
 
-    /// <inheritdoc/>
     protected override ErrorCode ErrorOf(OffsetDeleteResponse response) =>
         response.ErrorCode != ErrorCode.None
             ? response.ErrorCode

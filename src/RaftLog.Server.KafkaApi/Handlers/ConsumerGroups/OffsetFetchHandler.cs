@@ -23,7 +23,6 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
     private const short TopicIdsFromVersion = 10;
     private const long NoOffset = -1;
 
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, OffsetFetchRequest request)
     {
         var requested = GroupsOf(context, request);
@@ -35,7 +34,6 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
         fanOut.Start();
     }
 
-    /// <inheritdoc/>
     protected override OffsetFetchResponse BuildErrorResponse(
         RequestContext context,
         OffsetFetchRequest request,

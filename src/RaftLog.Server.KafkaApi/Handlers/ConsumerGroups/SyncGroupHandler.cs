@@ -17,7 +17,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 internal sealed class SyncGroupHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
     : GroupHandler<SyncGroupRequest, SyncGroupResponse>(coordinator)
 {
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, SyncGroupRequest request)
     {
         if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
@@ -38,7 +37,6 @@ internal sealed class SyncGroupHandler(IAuthorizer authorizer, GroupCoordinator 
         );
     }
 
-    /// <inheritdoc/>
     protected override SyncGroupResponse BuildErrorResponse(
         RequestContext context,
         SyncGroupRequest request,
@@ -48,6 +46,5 @@ internal sealed class SyncGroupHandler(IAuthorizer authorizer, GroupCoordinator 
         // COORDINATOR_LOAD_IN_PROGRESS here.
         new() { ErrorCode = error == ErrorCode.CoordinatorLoadInProgress ? ErrorCode.RebalanceInProgress : error };
 
-    /// <inheritdoc/>
     protected override ErrorCode ErrorOf(SyncGroupResponse response) => response.ErrorCode;
 }

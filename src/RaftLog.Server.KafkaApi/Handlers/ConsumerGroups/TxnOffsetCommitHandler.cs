@@ -27,7 +27,6 @@ internal sealed class TxnOffsetCommitHandler(
 {
     private const short AddsPartitionFromVersion = 5;
 
-    /// <inheritdoc/>
     protected override void Handle(RequestContext context, TxnOffsetCommitRequest request)
     {
         if (Check(context, request) is var error and not ErrorCode.None)
@@ -48,14 +47,12 @@ internal sealed class TxnOffsetCommitHandler(
         Groups.Post(request.GroupId, call);
     }
 
-    /// <inheritdoc/>
     protected override TxnOffsetCommitResponse BuildErrorResponse(
         RequestContext context,
         TxnOffsetCommitRequest request,
         ErrorCode error
     ) => ResponseOf(FilteredOffsetCommit.ErrorResponse(CommitOf(request), error));
 
-    /// <inheritdoc/>
     protected override ErrorCode ErrorOf(TxnOffsetCommitResponse response) =>
         response
             .Topics.SelectMany(static topic => topic.Partitions)

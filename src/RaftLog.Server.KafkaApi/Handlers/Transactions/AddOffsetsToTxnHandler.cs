@@ -27,7 +27,6 @@ internal sealed class AddOffsetsToTxnHandler(
     ILogger logger
 ) : AsyncRequestHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<AddOffsetsToTxnResponse> ProcessAsync(
         RequestContext context,
         AddOffsetsToTxnRequest request
@@ -58,7 +57,6 @@ internal sealed class AddOffsetsToTxnHandler(
         return new AddOffsetsToTxnResponse();
     }
 
-    /// <inheritdoc/>
     protected override AddOffsetsToTxnResponse BuildErrorResponse(
         RequestContext context,
         AddOffsetsToTxnRequest request,

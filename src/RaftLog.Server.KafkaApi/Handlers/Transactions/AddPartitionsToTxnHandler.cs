@@ -28,7 +28,6 @@ internal sealed class AddPartitionsToTxnHandler(
 {
     private const short InterBrokerFromVersion = 4;
 
-    /// <inheritdoc/>
     protected override async Task<AddPartitionsToTxnResponse> ProcessAsync(
         RequestContext context,
         AddPartitionsToTxnRequest request
@@ -60,7 +59,6 @@ internal sealed class AddPartitionsToTxnHandler(
         return response;
     }
 
-    /// <inheritdoc/>
     protected override AddPartitionsToTxnResponse BuildErrorResponse(
         RequestContext context,
         AddPartitionsToTxnRequest request,

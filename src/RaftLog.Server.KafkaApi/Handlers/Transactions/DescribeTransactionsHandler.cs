@@ -25,7 +25,6 @@ internal sealed class DescribeTransactionsHandler(
     /// </summary>
     private const int LookupsMax = 256;
 
-    /// <inheritdoc/>
     protected override async Task<DescribeTransactionsResponse> ProcessAsync(
         RequestContext context,
         DescribeTransactionsRequest request
@@ -43,7 +42,6 @@ internal sealed class DescribeTransactionsHandler(
         return response;
     }
 
-    /// <inheritdoc/>
     protected override DescribeTransactionsResponse BuildErrorResponse(
         RequestContext context,
         DescribeTransactionsRequest request,

@@ -25,7 +25,6 @@ internal sealed class EndTxnHandler(
 {
     private const short ProtocolV2FromVersion = 5;
 
-    /// <inheritdoc/>
     protected override async Task<EndTxnResponse> ProcessAsync(RequestContext context, EndTxnRequest request)
     {
         if (!Producers.MayUseTransactionalId(authorizer, transactions, context, request.TransactionalId))
@@ -52,7 +51,6 @@ internal sealed class EndTxnHandler(
             : new EndTxnResponse();
     }
 
-    /// <inheritdoc/>
     protected override EndTxnResponse BuildErrorResponse(RequestContext context, EndTxnRequest request, ErrorCode error)
     {
         context.RecordError(error);

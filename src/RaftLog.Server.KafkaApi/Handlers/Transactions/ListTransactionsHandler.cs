@@ -22,7 +22,6 @@ internal sealed class ListTransactionsHandler(
     ILogger logger
 ) : AsyncRequestHandler<ListTransactionsRequest, ListTransactionsResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<ListTransactionsResponse> ProcessAsync(
         RequestContext context,
         ListTransactionsRequest request
@@ -73,7 +72,6 @@ internal sealed class ListTransactionsHandler(
         return response;
     }
 
-    /// <inheritdoc/>
     protected override ListTransactionsResponse BuildErrorResponse(
         RequestContext context,
         ListTransactionsRequest request,

@@ -26,7 +26,6 @@ internal sealed class WriteTxnMarkersHandler(
     ILogger logger
 ) : AsyncRequestHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(logger)
 {
-    /// <inheritdoc/>
     protected override async Task<WriteTxnMarkersResponse> ProcessAsync(
         RequestContext context,
         WriteTxnMarkersRequest request
@@ -58,7 +57,6 @@ internal sealed class WriteTxnMarkersHandler(
         return response;
     }
 
-    /// <inheritdoc/>
     protected override WriteTxnMarkersResponse BuildErrorResponse(
         RequestContext context,
         WriteTxnMarkersRequest request,

@@ -46,7 +46,6 @@ internal sealed class EntryEncoder : IDisposable
     public long Bytes { get; private set; }
 
     /// <summary>Encodes as many entries as fit in one write, starting at <paramref name="first"/>.</summary>
-    /// <param name="entries">The entries.</param>
     /// <param name="first">The list position of the first entry to encode.</param>
     /// <param name="syncedIndex">The synced index to store in the headers.</param>
     /// <param name="chain">The chained CRC before the first entry.</param>

@@ -9,7 +9,6 @@ namespace RaftLog.Storage.Log.Format;
 /// Searches for entries after a corrupt entry. The CRC chain is broken there, so an entry is recognised by its version,
 /// kind, plausible index and offset, 16-bit unchained check (seeded by this segment) and payload CRC.
 /// </summary>
-/// <param name="file">The segment.</param>
 /// <param name="bad">The corrupt entry's position, and its expected index and offset.</param>
 /// <param name="segmentSeed">The segment's seed.</param>
 /// <param name="start">The file position at which the search starts.</param>

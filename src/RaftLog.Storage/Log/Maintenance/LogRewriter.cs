@@ -133,7 +133,6 @@ public sealed class LogRewriter
     /// Saves compaction progress in a sidecar file, best effort. The file is deleted when closed segments are truncated
     /// or the log is reset.
     /// </summary>
-    /// <param name="content">The bytes.</param>
     /// <param name="generation">
     /// The <see cref="PartitionLog.Generation"/> that the content describes. If that generation is stale, nothing is
     /// saved.

@@ -18,7 +18,6 @@ public sealed class SegmentRepair : ISegmentReplacement
     private SegmentDraft? _draft;
     private bool _hasLogChanged;
 
-    /// <param name="log">The log.</param>
     /// <param name="source">The corrupt segment.</param>
     /// <param name="next">The following segment. Only the last segment of a closed log has none.</param>
     /// <param name="end">The index and offset at which the segment ends.</param>

@@ -11,7 +11,6 @@ public static class EncodedEntries
 {
     /// <summary>Writes an entry's header and payload, and returns the chain value for the block's next entry.</summary>
     /// <param name="destination">Has room for the header and the payload.</param>
-    /// <param name="entry">The entry.</param>
     /// <param name="chain">0 for the first entry of a block.</param>
     public static uint Write(Span<byte> destination, in LogEntry entry, uint chain)
     {

@@ -58,7 +58,6 @@ internal static class TornTailScan
     /// <summary>
     /// Returns the position of a later entry that proves that the bad entry was synced; null if there is none.
     /// </summary>
-    /// <param name="file">The segment.</param>
     /// <param name="bad">The bad entry's position, and its expected index and offset.</param>
     /// <param name="lastTerm">The term of the previous entry.</param>
     /// <param name="segmentSeed">The segment's seed.</param>

@@ -8,7 +8,6 @@ namespace RaftLog.Storage.Log.Scanning;
 internal sealed class CorruptRangeFinder(SegmentFiles files, PayloadPool pool)
 {
     /// <summary>Describes the corruption at which a reader stopped, and finds the next intact entry.</summary>
-    /// <param name="segment">The segment.</param>
     /// <param name="file">Its file.</param>
     /// <param name="reader">Positioned at a corrupt entry or payload, or at the end of a truncated segment.</param>
     /// <param name="known">A later entry boundary in the segment, if one is known.</param>

@@ -14,7 +14,6 @@ internal static class IntactEntrySearch
     /// <summary>
     /// Returns the position of the first intact entry after <paramref name="bad"/>; null if there is none.
     /// </summary>
-    /// <param name="file">The segment.</param>
     /// <param name="pool">The buffer pool.</param>
     /// <param name="bad">The corrupt entry's position, and its expected index and offset.</param>
     /// <param name="segmentSeed">The segment's seed.</param>

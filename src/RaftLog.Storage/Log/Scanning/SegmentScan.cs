@@ -93,7 +93,6 @@ internal static class SegmentScan
     /// <param name="files">The log's files.</param>
     /// <param name="pool">The buffer pool.</param>
     /// <param name="options">The log's settings.</param>
-    /// <param name="segment">The segment.</param>
     /// <param name="file">Its file.</param>
     /// <param name="end">The next segment's first index and offset; null if unknown.</param>
     /// <param name="terms">The known start of each term, which supplies the terms of corrupt entries.</param>

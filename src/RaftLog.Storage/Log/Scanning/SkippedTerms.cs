@@ -21,7 +21,6 @@ internal static class SkippedTerms
     /// </summary>
     /// <param name="content">The summary of the entries before the corrupt range.</param>
     /// <param name="reader">Positioned at the start of the corrupt range.</param>
-    /// <param name="file">The segment.</param>
     /// <param name="nextIntact">The position of the next intact entry, or the end of the segment.</param>
     /// <param name="known">
     /// The start of each term according to other sources, mainly the segment's index file. May be incomplete.

@@ -13,7 +13,6 @@ internal sealed class TruncationScan(SegmentFiles files, PayloadPool pool, LogOp
     /// <summary>
     /// Summarises the part of a segment before an index, by scanning from the nearest sparse index row.
     /// </summary>
-    /// <param name="segment">The segment.</param>
     /// <param name="file">Its file.</param>
     /// <param name="content">The summary of the whole segment.</param>
     /// <param name="from">The first index to remove.</param>

@@ -13,7 +13,6 @@ internal sealed class WalScan
     private readonly long _limit;
     private byte[] _frame = new byte[WalFrame.HeaderBytes];
 
-    /// <param name="file">The WAL.</param>
     /// <param name="knownEnd">The LSN after the last frame; null to search the whole ring.</param>
     internal WalScan(WalFile file, long? knownEnd)
     {

@@ -179,7 +179,6 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     }
 
     /// <summary>Makes a frame durable. On false, the logs must fsync their own files.</summary>
-    /// <param name="frame">The frame.</param>
     /// <param name="segments">The segments in the frame. The caller holds their logs' flush locks.</param>
     internal bool TryCommit(WalFrame frame, List<WalSegment> segments)
     {
