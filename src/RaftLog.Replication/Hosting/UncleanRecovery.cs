@@ -52,10 +52,27 @@ public sealed class UncleanRecovery
     {
         ReplicaDescription?[] found =
         [
-            DescribeCopy(id, name, survivedIn),
+            DescribeCopy(id, name, survivedIn) is { } copy ? WithQuarantined(copy, id, name) : null,
             _registry.FindWitness(id)?.DescribeAsync().GetAwaiter().GetResult(),
         ];
         return [.. found.OfType<ReplicaDescription>()];
+    }
+
+    /// <summary>A refilling replica offers its quarantined log while that is ahead of the refilled part.</summary>
+    private ReplicaDescription WithQuarantined(ReplicaDescription copy, RaftGroupId id, TopicPartition name)
+    {
+        using (_registry.ReplaceLock.EnterScope())
+        {
+            var logs = new SurvivingLogs(_storage, id, name);
+            return !copy.IsCorrupt && logs.FindQuarantinedAheadOf(new(copy.LastTerm, copy.LastIndex)) is { } log
+                ? copy with
+                {
+                    LastTerm = log.LastTerm,
+                    LastIndex = log.LastIndex,
+                    EndOffset = log.EndOffset,
+                }
+                : copy;
+        }
     }
 
     private ReplicaDescription? DescribeCopy(RaftGroupId id, TopicPartition name, Term survivedIn)
@@ -75,7 +92,7 @@ public sealed class UncleanRecovery
             // A closed replica that is not outdated is either being opened right now or failed to open.
             if (replica.Term >= survivedIn)
                 return new ReplicaDescription(self) { IsCorrupt = true, Term = replica.Term };
-            var log = OpenLog(id, name, checkpoint: null);
+            var log = new SurvivingLogs(_storage, id, name).OpenOwn(checkpoint: null);
             log.Discard();
             return new ReplicaDescription(self)
             {
@@ -105,7 +122,7 @@ public sealed class UncleanRecovery
             if (!_storage.Journal.TryGet(id, out var replica) || replica.Term >= term)
                 return false;
             var checkpoint = _registry.Detach(id) is { } open ? open.Replica.Close() : _storage.CheckpointAtStartup(id);
-            var log = OpenLog(id, name, checkpoint);
+            var log = new SurvivingLogs(_storage, id, name).OpenBest(checkpoint);
             if (log.Corruption is { } corruption)
             {
                 log.Close();
@@ -215,21 +232,5 @@ public sealed class UncleanRecovery
         {
             return [];
         }
-    }
-
-    /// <summary>
-    /// Skips corrupt ranges, as a running replica does. A membership that they hide does not matter, because the
-    /// election replaces it.
-    /// </summary>
-    private PartitionLog OpenLog(RaftGroupId id, TopicPartition name, LogCheckpoint? checkpoint)
-    {
-        var log = Open(CorruptionTolerance.None);
-        if (log.Corruption is null)
-            return log;
-        log.Close();
-        return Open(CorruptionTolerance.KeepTail);
-
-        PartitionLog Open(CorruptionTolerance tolerance) =>
-            _storage.OpenLog(id, ReplicaFolders.Of(name, id), new LogOptions(), checkpoint, tolerance).Log;
     }
 }

@@ -269,6 +269,20 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
+    /// Durably renames a quarantined folder to a replica's folder, and quarantines the folder that is there.
+    /// </summary>
+    public void RestoreQuarantined(string quarantined, string directory)
+    {
+        Quarantine(directory);
+        using (_trashGate.EnterScope())
+        {
+            Disk.Rename(quarantined, directory);
+            Disk.SyncDirectory(DiskPath.DirectoryOf(directory));
+            Disk.SyncDirectory(QuarantineDirectory);
+        }
+    }
+
+    /// <summary>
     /// Lists the folders that <see cref="Quarantine"/> has created for a replica; empty after an I/O error.
     /// Thread-safe.
     /// </summary>

@@ -182,6 +182,28 @@ public class SurvivorTests
     }
 
     [Fact]
+    public void A_quarantined_log_becomes_the_next_survivor_if_the_survivor_is_lost_before_the_refill()
+    {
+        using var cluster = WithRecords(5);
+        cluster[1].Kill();
+        cluster[3].Kill();
+        var (survivors, group) = (cluster[2].Host!.UncleanRecovery, ReplicationTestCluster.Group());
+        survivors.Follow(group, Orders, Restart, hasLeader: true, isAssigned: true);
+        Open(cluster, 2);
+        Assert.Equal(0, cluster[2].Partition().Status.LogEndOffset.Value);
+
+        Assert.Equal(5, Assert.Single(survivors.Describe(group, Orders, Restart)).EndOffset.Value);
+        Assert.True(survivors.ContinueAsSoleVoter(group, Orders, new Term(2 * Restart.Value)));
+        cluster.Settle();
+        cluster[2].Kill();
+        cluster[2].Start();
+
+        cluster.RunUntil(() => cluster.Leader() == cluster[2], 2000, "the second survivor leads");
+        Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        Assert.Equal(6, cluster[2].Partition().Status.HighWatermark.Value);
+    }
+
+    [Fact]
     public void A_crash_between_writing_the_entry_and_the_term_blocks_startup_until_both_are_done()
     {
         using var cluster = WithRecords(5);
