@@ -98,7 +98,7 @@ internal static partial class NatsBench
     }
 
     [GeneratedRegex(
-        @"synchronous publisher stats: (?<rate>[\d,.]+) msgs/sec.*P50: (?<p50>[\d,.]+)us.*P99: (?<p99>[\d,.]+)us.*P99\.9: (?<p999>[\d,.]+)us"
+        @"\bsynchronous publisher stats: (?<rate>[\d,.]+) msgs/sec.*P50: (?<p50>[\d,.]+)us.*P99: (?<p99>[\d,.]+)us.*P99\.9: (?<p999>[\d,.]+)us"
     )]
     private static partial Regex Synchronous();
 }

@@ -3,7 +3,7 @@ namespace RaftLog.LoadGenerator.Systems;
 /// <summary>The local paths of the systems, with instructions for installing a missing one.</summary>
 /// <param name="RaftLog">Our broker's executable.</param>
 /// <param name="Kafka">An unpacked Apache Kafka 4.x.</param>
-/// <param name="Nats">A script <c>nats3</c> (see bench/README.md).</param>
+/// <param name="Nats">A script that runs NATS (see bench/README.md).</param>
 /// <param name="JRaft">A script that runs SOFAJRaft (see bench/README.md).</param>
 /// <param name="Work">The folder for a running system's data.</param>
 internal sealed record SystemPaths(string? RaftLog, string? Kafka, string? Nats, string? JRaft, string Work)
@@ -28,11 +28,11 @@ internal sealed record SystemPaths(string? RaftLog, string? Kafka, string? Nats,
             ),
             SystemKind.Nats => (
                 Nats,
-                "--nats SCRIPT: starts, measures and stops three nats-servers; bench/README.md says what it is called with. Servers and CLI: https://github.com/nats-io."
+                "--nats bench/rivals/nats: needs nats-server and nats on PATH, from https://github.com/nats-io. See bench/README.md."
             ),
             SystemKind.SofaJRaft => (
                 JRaft,
-                "--jraft SCRIPT: runs three SOFAJRaft replicas and prints a line; bench/README.md says what it is called with. Library: Maven's com.alipay.sofa:jraft-core."
+                "--jraft bench/rivals/jraft: needs a JDK, and the jars of com.alipay.sofa:jraft-core in the folder that JRAFT_LIBS names. See bench/README.md."
             ),
             _ => (Environment.ProcessPath, ""),
         };
