@@ -3,7 +3,7 @@
 # shellcheck shell=bash
 . .ci/prerequisites.sh
 
-parts=(tests simulator clients interop packages arm64 storage cluster operations kubernetes)
+parts=(tests simulator client_model clients interop packages arm64 storage cluster operations kubernetes)
 
 # The previous release's commit and highest format level.
 previous_commit=511c4669 previous_level=8
@@ -33,9 +33,12 @@ part_simulator() {
   run "tiering" "$simulator" --seeds 10000000000000000..10000000000000999
 }
 
-part_clients() {
-  run "model" env RAFTLOG_TEST_SEED="$seed" RAFTLOG_TEST_SCALE=2000 \
+part_client_model() {
+  run "2,000 seeds" env RAFTLOG_TEST_SEED="$seed" RAFTLOG_TEST_SCALE=2000 \
     .ci/dotnet-test -p:Tier=all --project tests/RaftLog.Client.Hosting.Tests --filter-method '*_for_fresh_seeds'
+}
+
+part_clients() {
   chaos "the .NET client while leaders die" leader-kills --kills 20 --seed "$seed"
   chaos "disposing .NET clients while brokers die" disposals --rounds 1000 --seed "$seed" --slack 3
   run "snippets of the manual" tests/programs/isolated "$snippets" run
