@@ -28,6 +28,7 @@ part_simulator() {
   run "clusters" "$simulator" ci --draw "$seed" --events 10000000
   for regression in 90 766 933 823549750; do run "share groups, seed $regression" "$simulator" shares --seed $regression --events 10000; done
   run "share groups" "$simulator" shares --seeds "$seed..$((seed + 999))" --events 10000
+  run "full disks, seed 1009884953" "$simulator" disks --seed 1009884953
   run "full disks" "$simulator" disks --seeds "$seed..$((seed + 299))"
   run "backups" "$simulator" backups --seeds "$seed..$((seed + 999))"
   run "tiering" "$simulator" --seeds 10000000000000000..10000000000000999

@@ -18,13 +18,13 @@ public sealed partial class Cluster
         var producer = new BulkProducer(_world, disks, _clients);
         producer.Run();
         var small = _machines.FindAll(disks.IsSmall);
+        FillTo(DiskSwarm.SmallDiskBytes / 2, producer);
+
+        // A new leader cannot serve before it commits the backlog. That case is compound (docs/known-issues.md).
+        if (disks.BacklogExceedsReserve)
+            EndFaults();
         if (disks.HasOtherWriter)
         {
-            FillTo(DiskSwarm.SmallDiskBytes / 2, producer);
-
-            // A new leader cannot serve before it commits the backlog. That case is compound (docs/known-issues.md).
-            if (disks.BacklogExceedsReserve)
-                EndFaults();
             RunUntil(BreakMaxMs, () => small.TrueForAll(static node => node.IsUp));
             small.ForEach(static node => node.GiveFreeSpaceToOtherWriter());
         }
