@@ -52,10 +52,10 @@ public sealed class ReadmeTests
                 "billing",
                 "orders"
             );
-            builder.Services.AddRaftLog().AddProducer<string, string>();
 
             builder
                 .Services.AddRaftLog()
+                .AddProducer<string, string>()
                 .AddHandler<BillOrders, string, string>(o => o.ReadFrom(builder.Configuration.GetSection("Billing")));
         });
 
