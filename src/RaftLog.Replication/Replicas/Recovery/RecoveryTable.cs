@@ -37,8 +37,8 @@ internal static class RecoveryTable
             { Peers: >= KnownPeers.Copies } => CloseForRepair, // 4
             { Peers: KnownPeers.WithoutCopies, Membership: LatestMembership.Unreadable } => CloseForReadError, // 5
             { Source: MembershipSource.RunningReplica } => Replay, // 6
-            { Peers: KnownPeers.WithoutCopies } => CloseForRepair, // 7
-            { Source: MembershipSource.StaleMetadata } => AwaitMetadata, // 8
+            { Source: MembershipSource.StaleMetadata } => AwaitMetadata, // 7
+            { Peers: KnownPeers.WithoutCopies } => CloseForRepair, // 8
             _ => Replay, // 9
         };
 
@@ -49,10 +49,7 @@ internal static class RecoveryTable
             { Stage: Strict } and ({ IsStoppedForRefill: true } or { IsMarkedRefilling: true }) => Refill, // 11
             { Stage: Strict, IsWitness: true, Fault: not LogFault.ReadError } => Refill, // 12
             { Stage: Strict, HasSegments: true, Fault: not LogFault.ForeignFiles } => SkipRanges, // 13
-            { Stage: RangesSkipped, NeedsEveryEntry: false, Fault: not LogFault.ReadError } => facts.Peers
-            >= KnownPeers.Copies
-                ? DiscardTail
-                : ContinueAfterLostTail, // 14
+            { Stage: RangesSkipped, NeedsEveryEntry: false, Fault: not LogFault.ReadError } => GiveUpTail(facts), // 14
             { Stage: RangesSkipped, Fault: LogFault.LostTail, Peers: >= KnownPeers.Copies } => ContinueAfterLostTail, // 15
             { Stage: not Emptied, Peers: KnownPeers.Sufficient, HasSegments: false } => Refill, // 16
             { Peers: KnownPeers.Sufficient } => AwaitLeader, // 17
@@ -60,4 +57,7 @@ internal static class RecoveryTable
             { Peers: KnownPeers.WithoutCopies, Membership: LatestMembership.Corrupt } => AwaitLeader, // 19
             _ => StayClosed, // 20
         };
+
+    private static RecoveryStep GiveUpTail(in RecoveryFacts facts) =>
+        facts.Peers >= KnownPeers.Copies ? DiscardTail : ContinueAfterLostTail;
 }
