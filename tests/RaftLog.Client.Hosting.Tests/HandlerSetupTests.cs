@@ -95,6 +95,20 @@ public sealed class HandlerSetupTests
     }
 
     [Fact]
+    public async Task The_default_retention_of_dead_letters_leaves_an_application_healthy()
+    {
+        await using var broker = await StartBrokerAsync();
+
+        await using var application = await Application.StartAsync(
+            broker.BootstrapServers,
+            new Journal().Write,
+            static o => o.DeadLetterTopic = "invoices"
+        );
+
+        await application.UntilHealthAsync(HealthStatus.Healthy, "invoices has the default retention");
+    }
+
+    [Fact]
     public async Task Overlapping_patterns_and_a_compacted_dead_letter_topic_are_reported()
     {
         await using var broker = await StartBrokerAsync();

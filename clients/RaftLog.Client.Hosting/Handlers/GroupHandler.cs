@@ -53,7 +53,12 @@ internal sealed class GroupHandler<TKey, TValue>
             monitors.Add(Monitor(ct => checks.FindSharedTopicAsync(Options.GroupId, subscriptions, ct)));
         if (Options.DeadLetterTopic is { } topic)
         {
-            monitors.Add(Monitor(ct => checks.FindExpiringDeadLettersAsync(topic, ct)));
+            monitors.Add(Monitor(ct => checks.FindCompactedDeadLettersAsync(topic, ct)));
+
+            // A topic that the broker creates has this problem, and such applications have always been Healthy.
+            monitors.Add(
+                new(client, Status, Log, ct => checks.FindExpiringDeadLettersAsync(topic, ct)) { IsAdvisory = true }
+            );
             AfterFirstDeadLetter = new(monitors[^1].CheckNowAsync);
         }
 

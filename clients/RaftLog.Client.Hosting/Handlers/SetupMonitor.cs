@@ -26,6 +26,11 @@ internal sealed class SetupMonitor(
     private string? _problem;
     private volatile bool _isDenied;
 
+    /// <summary>
+    /// True if the problem appears in the health check's description, but does not change its status.
+    /// </summary>
+    internal bool IsAdvisory { get; init; }
+
     /// <summary>Runs until cancelled, or until the application turns out to lack the ACLs for the check.</summary>
     internal async Task RunAsync(CancellationToken ct)
     {
@@ -49,7 +54,7 @@ internal sealed class SetupMonitor(
         try
         {
             var problem = await findProblem(ct).ConfigureAwait(false);
-            status.SetSetupProblem(this, problem);
+            status.SetSetupProblem(this, problem, IsAdvisory);
             if (Interlocked.Exchange(ref _problem, problem) is null && problem is not null)
                 HandlerLog.SetupProblem(log, status.Handler, problem);
         }

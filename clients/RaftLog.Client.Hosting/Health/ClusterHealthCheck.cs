@@ -21,11 +21,14 @@ internal sealed class ClusterHealthCheck(RaftLogClient client, IEnumerable<Handl
 
         string[] failures = [.. handlers.Select(static h => h.Describe()).OfType<string>()];
         string[] warnings = [.. handlers.SelectMany(static h => h.DescribeWarnings()).Distinct()];
+        string[] advice = [.. handlers.SelectMany(static h => h.DescribeAdvice())];
         if (failures.Length + warnings.Length == 0)
-            return HealthCheckResult.Healthy($"Cluster {client.ClusterId} is reachable.");
+            return HealthCheckResult.Healthy(
+                string.Join('\n', [$"Cluster {client.ClusterId} is reachable.", .. advice])
+            );
 
         // The warnings do not stop other records, so report only Degraded.
         var status = failures.Length > 0 ? context.Registration.FailureStatus : HealthStatus.Degraded;
-        return new HealthCheckResult(status, string.Join('\n', [.. failures, .. warnings]));
+        return new HealthCheckResult(status, string.Join('\n', [.. failures, .. warnings, .. advice]));
     }
 }

@@ -15,6 +15,7 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
     private readonly ConcurrentDictionary<string, bool> _missing = new();
     private readonly ConcurrentDictionary<object, string> _commitFailures = new();
     private readonly ConcurrentDictionary<object, string?> _setupProblems = new();
+    private readonly ConcurrentDictionary<object, string?> _advice = new();
     private volatile ConsumeFailure? _consumeFailure;
     private volatile ConsumeFailure? _partialFailure;
 
@@ -60,7 +61,8 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
     internal void ClearCommitFailure(object committer) => _commitFailures.TryRemove(committer, out _);
 
     /// <summary>Records the result of a check of the setup; null for no problem.</summary>
-    internal void SetSetupProblem(object check, string? problem) => _setupProblems[check] = problem;
+    internal void SetSetupProblem(object check, string? problem, bool isAdvisory = false) =>
+        (isAdvisory ? _advice : _setupProblems)[check] = problem;
 
     /// <summary>Records the members that serdes would lose.</summary>
     internal void CheckSerdes(bool isWriting, params object?[] serdes)
@@ -107,6 +109,9 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client) : IPro
         ];
         return warnings.OfType<string>();
     }
+
+    /// <summary>Describes the problems that leave the handler Healthy.</summary>
+    internal IEnumerable<string> DescribeAdvice() => _advice.Values.Select(Named).OfType<string>();
 
     private string? Named(string? problem) => problem is null ? null : $"{handler}: {problem}";
 

@@ -16,11 +16,13 @@ internal sealed class SetupChecks(RaftLogClient client)
     internal async Task<string?> FindExpiringDeadLettersAsync(string topic, CancellationToken ct) =>
         await RetentionOfAsync(topic, ct).ConfigureAwait(false) switch
         {
-            { IsCompacted: true } => Compacted("dead-letter", topic),
             { Time: { } retention, IsChosen: false } =>
                 $"dead-letter topic {topic} has the default retention, so its letters expire after {retention}. Set {Retention} on the topic: -1 keeps them",
             _ => null,
         };
+
+    internal async Task<string?> FindCompactedDeadLettersAsync(string topic, CancellationToken ct) =>
+        (await RetentionOfAsync(topic, ct).ConfigureAwait(false)).IsCompacted ? Compacted("dead-letter", topic) : null;
 
     internal async Task<string?> FindExpiringRetriesAsync(RetryTopic retry, CancellationToken ct) =>
         await RetentionOfAsync(retry.Topic, ct).ConfigureAwait(false) switch
