@@ -36,7 +36,8 @@ produce_orders() { exec kcat -P -b "$bootstrap" -t orders -K : -X enable.idempot
 end_input() { rm "$work/flowing" && { wait "${pids[input]}" || ! cat "$work/input.log"; }; }
 
 # read_updates ISOLATION: saves the output topic in the file ISOLATION, as lines of "CUSTOMER COUNT ORDER".
-read_updates() { timeout 60 kcat -C -b "$bootstrap" -t counts -e -q -X isolation.level="$1" -f '%k %s\n' >"$work/$1"; }
+# librdkafka reports a partition's end only after an empty fetch, so a fetch must not wait for the next commit.
+read_updates() { timeout 60 kcat -C -b "$bootstrap" -t counts -e -q -X fetch.wait.max.ms=1 -X isolation.level="$1" -f '%k %s\n' >"$work/$1"; }
 
 # has_committed N: the first N orders have a committed update.
 has_committed() {
