@@ -326,6 +326,7 @@ public sealed class BrokerServer : IAsyncDisposable
         CancellationToken cancellationToken
     )
     {
+        await Task.Run(() => StartError.Wrap(node.RecoverWal), cancellationToken);
         var member = await node.FormAsync(cancellationToken);
         try
         {

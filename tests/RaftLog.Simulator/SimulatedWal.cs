@@ -33,7 +33,8 @@ internal static class SimulatedWal
             },
             OnCheckpointFailure = _ => world.Statistics.Sometimes("WAL I/O failed"),
         };
-        var wal = WriteAheadLog.Open(directory, journal, workers, options);
+        var wal = new WriteAheadLog(directory, journal, workers, options);
+        wal.Recover();
         if (wal.WasCorrupt)
             world.Statistics.Sometimes("WAL corrupt");
         wal.IsEnabled = true;

@@ -245,6 +245,18 @@ internal sealed class BrokerNode
             Bind(_network, formation);
     }
 
+    /// <summary>
+    /// Replays the WAL, which can take long. Call it once peers can connect, so that an unclean election waits for this
+    /// broker instead of taking it for lost. Blocks the calling thread.
+    /// </summary>
+    /// <exception cref="DiskException">The WAL's file cannot be read.</exception>
+    internal void RecoverWal()
+    {
+        Wal.Recover();
+        if (Wal.WasCorrupt)
+            NodeLog.WalCorrupt(Logger, Path.Combine(BrokerStorage.PathOf(Options.Node), WriteAheadLog.Path));
+    }
+
     /// <summary>Joins or bootstraps the cluster and opens its metadata. May wait until all seeds are up.</summary>
     /// <exception cref="BrokerStartException">The seeds conflict with each other or with this broker.</exception>
     internal async Task<ClusterMember> FormAsync(CancellationToken cancellationToken)

@@ -118,14 +118,12 @@ internal sealed class BrokerStorage : IDisposable
             // A host-supplied disk may be in memory, where a reserve and a WAL would only waste memory.
             var isOwnDisk = !options.Node.IsInMemory && dependencies.OpenDisk is null;
             var budget = isOwnDisk ? DiskBudget.Of(disk, options.Storage.MinFreeDisk) : DiskBudget.None;
-            var wal = WriteAheadLog.Open(
+            var wal = new WriteAheadLog(
                 directory,
                 journal,
                 flusher,
                 WalOptionsOf(options.Storage, budget, limits.Threads, location, logger)
             );
-            if (wal.WasCorrupt)
-                NodeLog.WalCorrupt(logger, Path.Combine(location, WriteAheadLog.Path));
             var io = new IoWorkers(dependencies.DiskThreads ?? limits.Threads.Read, onEscapedException: (job, e) =>
                 BackgroundWorkLog.EscapedException(logger, job.GetType().Name, e)
             );

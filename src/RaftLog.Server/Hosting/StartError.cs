@@ -18,4 +18,12 @@ internal static class StartError
             throw new BrokerStartException(e.Message, e);
         }
     }
+
+    /// <inheritdoc cref="Wrap{T}"/>
+    internal static void Wrap(Action action) =>
+        Wrap(() =>
+        {
+            action();
+            return true;
+        });
 }

@@ -5,6 +5,7 @@ using RaftLog.Protocol.Messages;
 using RaftLog.Records;
 using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log.Wal;
 using RaftLog.Storage.Node;
 using RaftLog.TestKit.Brokers;
 
@@ -61,6 +62,33 @@ public sealed class UncleanElectionTests
         await TestCluster.EventuallyAsync(async () => (await ElectAsync(cluster)).Error == ErrorCode.None);
 
         Assert.Equal(0, await ProduceAsync(cluster, records: 2));
+    }
+
+    [Fact]
+    public async Task An_election_waits_for_a_broker_that_is_replaying_its_wal()
+    {
+        using var disk = new HangingDisk();
+        await using var cluster = new TestCluster(3) { OwnDisk = id => id == 7 ? disk.Disk : null };
+        await cluster.StartAllAsync(1, 2, 3);
+        await cluster.StartAllAsync(7, 8);
+        await cluster.CreateAsync(Orders.Topic, 1, 7, 8);
+        await ProduceAsync(cluster, records: 5);
+        await LoseAsync(cluster, 7, 8);
+        using var resumeBeforeStop = disk;
+
+        // The replay of this corrupt WAL marks the replicas as suspect.
+        using (var wal = disk.Disk.Open(WriteAheadLog.Path, DiskOpenMode.CreateNew))
+            wal.Write(new byte[8192], 0);
+        disk.Hang(StateJournal.Path);
+
+        var started = Task.Run(() => cluster.StartAsync(7), TestContext.Current.CancellationToken);
+        await TestCluster.EventuallyAsync(() => disk.IsBlocking);
+        var (error, message) = await ElectAsync(cluster);
+
+        Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, error);
+        Assert.Contains("have not reported their log positions", message, StringComparison.Ordinal);
+        disk.Resume();
+        await started;
     }
 
     [Fact]

@@ -34,6 +34,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     // Held during a replay, so that its frames are not freed, and its log is not opened.
     private readonly IoLock _replayGate = new();
     private readonly DataDirectory _directory;
+    private readonly StateJournal _journal;
     private readonly IFlushScheduler _scheduler;
     private readonly WalOptions _options;
     private readonly PacedFlush _pacedFlush;
@@ -50,6 +51,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     // The checkpoint that waits for more appends before its next fsync. Changed under both locks.
     private WalCheckpoint? _paused;
 
+    private volatile bool _hasRecovered;
     private volatile bool _mustReplaceFile;
     private bool _mustQuarantineFile;
     private volatile bool _isCheckpointStalled;
@@ -58,9 +60,11 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     private int _idleRounds;
     private int _backoffRounds;
 
-    private WriteAheadLog(DataDirectory directory, StateJournal journal, IFlushScheduler scheduler, WalOptions options)
+    /// <summary>Touches no file. Call <see cref="Recover"/> before opening any log.</summary>
+    public WriteAheadLog(DataDirectory directory, StateJournal journal, IFlushScheduler scheduler, WalOptions options)
     {
-        (_directory, _scheduler, _options) = (directory, scheduler, options);
+        ArgumentNullException.ThrowIfNull(options);
+        (_directory, _journal, _scheduler, _options) = (directory, journal, scheduler, options);
         Committer = new GroupCommitter(this, scheduler, options.CommitThreads);
         _pacedFlush = new PacedFlush(this);
         _orphans = new OrphanedRecords(directory, journal, options);
@@ -103,34 +107,17 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         && _backoffRounds <= 0;
 
     /// <summary>
-    /// Opens the WAL and replays it. Call before opening any log. If a segment cannot be written, its records are kept,
-    /// and only its log fails to open.
+    /// Replays the WAL. If a segment cannot be written, its records are kept, and only its log fails to open. Blocks.
     /// </summary>
     /// <exception cref="DiskException">The WAL's file cannot be read. It is left unchanged.</exception>
-    public static WriteAheadLog Open(
-        DataDirectory directory,
-        StateJournal journal,
-        IFlushScheduler scheduler,
-        WalOptions options
-    )
+    public void Recover()
     {
-        ArgumentNullException.ThrowIfNull(directory);
-        ArgumentNullException.ThrowIfNull(journal);
-        var wal = new WriteAheadLog(directory, journal, scheduler, options);
-        try
-        {
-            if (directory.Disk.FileExists(WalFile.TemporaryPath))
-                directory.Disk.DeleteFile(WalFile.TemporaryPath);
-            wal._orphans.Load();
-            if (WalFile.IsExpected(directory.Disk))
-                wal.Recover(journal);
-            return wal;
-        }
-        catch
-        {
-            wal.Dispose();
-            throw;
-        }
+        if (Disk.FileExists(WalFile.TemporaryPath))
+            Disk.DeleteFile(WalFile.TemporaryPath);
+        _orphans.Load();
+        if (WalFile.IsExpected(Disk))
+            RecoverFile();
+        _hasRecovered = true;
     }
 
     /// <summary>
@@ -138,6 +125,8 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// </summary>
     public void Maintain()
     {
+        if (!_hasRecovered)
+            return;
         _backoffRounds = Math.Max(0, _backoffRounds - 1);
         var isIdle = UsedBytes > 0 && ++_idleRounds >= IdleRounds;
         if (NeedsFile || (_backoffRounds == 0 && (isIdle || _mustReplaceFile || _isCheckpointStalled)))
@@ -217,6 +206,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <exception cref="DiskException">An I/O error. The caller must leave the log's files unchanged.</exception>
     internal void Revoke(string directory, WalSegment? except = null)
     {
+        Invariant.Check(_hasRecovered);
         var segments = _segments.InFolder(directory).FindAll(segment => segment != except);
         if (segments.Exists(static segment => !segment.IsSynced))
         {
@@ -276,7 +266,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
             _scheduler.Schedule(_pacedFlush);
     }
 
-    private void Recover(StateJournal journal)
+    private void RecoverFile()
     {
         if ((_file = WalFile.TryOpen(Disk, DiskOpenMode.ReadWrite)) is { } file)
         {
@@ -303,9 +293,9 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
             // Any replica may have had records in the lost frames, whose paths cannot be trusted. The flags must be
             // durable before the checkpoint below removes the evidence.
             _mustQuarantineFile = true;
-            foreach (var (group, _) in journal.ListReplicas().Where(static each => Covers(each.Key)))
-                journal.AddFlags(group, ReplicaFlags.Suspect);
-            journal.MakeDurable();
+            foreach (var (group, _) in _journal.ListReplicas().Where(static each => Covers(each.Key)))
+                _journal.AddFlags(group, ReplicaFlags.Suspect);
+            _journal.MakeDurable();
         }
 
         if (_file is null)

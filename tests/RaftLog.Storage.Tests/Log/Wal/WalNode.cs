@@ -28,7 +28,7 @@ internal sealed class WalNode
             }
         );
         _journal = StateJournal.Open(_directory, _scheduler, new StateJournalOptions { ExtensionRecords = 8 });
-        Wal = WriteAheadLog.Open(
+        Wal = new WriteAheadLog(
             _directory,
             _journal,
             _scheduler,
@@ -42,6 +42,7 @@ internal sealed class WalNode
                 NewSalt = static () => 7,
             }
         );
+        Wal.Recover();
         Wal.IsEnabled = true;
         Checkpoint();
     }
