@@ -606,7 +606,12 @@ public sealed class Partition : IReplicaListener
             LeaderEpoch = Replica.Node.Term,
             NewestLeader = _newestLeader.Leader,
             NewestLeaderEpoch = _newestLeader.Epoch,
-            LogStartOffset = _state.FirstReadable(_log.Store.FirstOffset),
+            LogStartOffset = _state.FirstReadable(
+                Replica.MissingSegments.MayExistElsewhere
+                    ? Replica.MissingSegments.LogStartOffset
+                    : _log.Store.FirstOffset
+            ),
+            WithheldEnd = Replica.WithheldEnd,
             HighWatermark = _log.HighWatermark,
             LastStableOffset = _state.Transactions.LastStableOffset,
             Aborted = _state.Transactions.StableAborted,

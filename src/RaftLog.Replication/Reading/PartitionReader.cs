@@ -54,7 +54,7 @@ internal sealed class PartitionReader(
     {
         var status = partition.Status;
         var end = onlyStable ? status.LastStableOffset : status.HighWatermark;
-        return Search(status.LogStartOffset, end).FindFirst(timestampMs);
+        return Search(status, end).FindFirst(timestampMs);
     }
 
     /// <summary>
@@ -63,14 +63,17 @@ internal sealed class PartitionReader(
     /// </summary>
     /// <exception cref="StorageFailedException">A disk read failed.</exception>
     /// <exception cref="LogCorruptException">The result may be a corrupt record that can be repaired.</exception>
-    internal TimestampLookup? FindMaxTimestamp(Offset end) => Search(partition.Status.LogStartOffset, end).FindMax();
+    internal TimestampLookup? FindMaxTimestamp(Offset end) => Search(partition.Status, end).FindMax();
 
     /// <summary>
     /// Returns a search that skips only lost records. A later offset would make the client skip or delete records that
     /// another replica still has.
     /// </summary>
-    private TimestampSearch Search(Offset start, Offset end)
+    private TimestampSearch Search(in PartitionStatus status, Offset end)
     {
+        var start = status.LogStartOffset;
+        if (start < status.WithheldEnd && IsWithheld(status, status.WithheldEnd - 1))
+            throw new StorageFailedException(log.Store.Directory, "the oldest records must come from another replica");
         return new(log.Store, start, end, RequireLost);
 
         void RequireLost(LogCorruption range)
@@ -259,6 +262,11 @@ internal sealed class PartitionReader(
             return ReadStatus.NotLeader;
         if (status is { IsLeader: true, CanServe: false })
             return ReadStatus.NotYetServing;
-        return from < status.LogStartOffset || from > status.LogEndOffset ? ReadStatus.OffsetOutOfRange : ReadStatus.Ok;
+        if (from < status.LogStartOffset || from > status.LogEndOffset)
+            return ReadStatus.OffsetOutOfRange;
+        return IsWithheld(status, from) ? ReadStatus.StorageError : ReadStatus.Ok;
     }
+
+    private bool IsWithheld(in PartitionStatus status, Offset offset) =>
+        offset < status.WithheldEnd && !state.IsUploaded(offset);
 }

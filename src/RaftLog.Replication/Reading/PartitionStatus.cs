@@ -64,6 +64,9 @@ public readonly record struct PartitionStatus
     /// </summary>
     internal UndecidedRange[]? Undecided { get; init; }
 
+    /// <inheritdoc cref="RaftReplica.WithheldEnd"/>
+    internal Offset WithheldEnd { get; init; }
+
     /// <summary>Compaction may have removed records below this offset.</summary>
     internal Offset CompactionEnd { get; init; }
 

@@ -52,6 +52,9 @@ internal sealed class MissedCompactionDetector
     /// <summary>True when the log may hold records that are deleted everywhere else.</summary>
     internal bool HasMissedCompaction => _state.MissedAt >= _log.FirstIndex;
 
+    /// <summary>The offset below which the log may hold such records; 0 if it holds none.</summary>
+    internal Offset StaleEnd => HasMissedCompaction ? _state.CleanedEnd : Offset.Zero;
+
     /// <summary>
     /// Returns false if the message must be dropped, because the compaction offset that it carries has to be persisted
     /// before its entries are appended. The leader resends the message.

@@ -166,6 +166,16 @@ internal sealed partial class RaftReplica : ILogAppender, IRepairActions, ILogOb
         && !MissingSegments.StartsLate
         && !Compaction.HasMissedCompaction;
 
+    /// <summary>
+    /// The offset below which this replica serves no consumer, because it lacks records or holds deleted ones, and
+    /// another replica may not. Such a replica can still lead, to bring the other replica up to date.
+    /// </summary>
+    internal Offset WithheldEnd =>
+        Offset.Max(
+            MissingSegments.MayExistElsewhere ? Store.FirstOffset : Offset.Zero,
+            Corruption.IsOnlyCopy ? Offset.Zero : _missedCompaction.StaleEnd
+        );
+
     /// <summary>The number of messages waiting for the term and vote to become durable.</summary>
     internal int HeldMessages => _hardState.HeldMessages;
 

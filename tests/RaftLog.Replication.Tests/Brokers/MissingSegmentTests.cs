@@ -1,5 +1,8 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Settings;
+using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 using static RaftLog.Replication.Tests.Brokers.RefillTests;
 
@@ -55,6 +58,43 @@ public sealed class MissingSegmentTests
 
         cluster.RunUntil(() => cluster.Nodes.All(IsComplete), 120_000, "complete logs");
         AssertNeverRefilled(cluster[3]);
+    }
+
+    [Theory]
+    [InlineData("has the segment", ReadStatus.Ok)]
+    [InlineData("lacks it too", ReadStatus.OffsetOutOfRange)]
+    [InlineData("is lost", ReadStatus.OffsetOutOfRange)]
+    public void No_consumer_skips_offsets_that_a_stopped_replica_may_have(string third, ReadStatus expected)
+    {
+        using var cluster = Filled();
+        foreach (var node in cluster.Nodes)
+            node.Kill(isNoticed: true);
+        foreach (var node in cluster.Nodes.Take(2))
+        {
+            DeleteOldestSegments(node, 1);
+            node.Start();
+        }
+
+        cluster.Run(20_000);
+        Assert.Equal((Offset.Zero, ReadStatus.StorageError), (Leader().Status.LogStartOffset, ReadFirst()));
+        Assert.Throws<StorageFailedException>(() => Leader().FindByTimestamp(0, onlyStable: false));
+
+        DeleteOldestSegments(cluster[3], third == "lacks it too" ? 1 : 0);
+        if (third == "is lost")
+            cluster.Await(Leader().TrimAsync(Leader().Replica.Store.FirstOffset));
+        else
+            cluster[3].Start();
+
+        cluster.RunUntil(() => cluster.Leader() is not null && ReadFirst() == expected, 120_000, $"{expected}");
+
+        Partition Leader() => cluster.Leader()!.Partition();
+
+        ReadStatus ReadFirst()
+        {
+            var read = Leader().ReadFromDisk(Offset.Zero, 1, atLeastOne: true, onlyStable: false);
+            read.Batches?.Dispose();
+            return read.Status;
+        }
     }
 
     [Theory]

@@ -1,5 +1,7 @@
+using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tests.Brokers;
@@ -106,6 +108,32 @@ public sealed class CompactedPartitionTests : IDisposable
         _cluster.Run(3000);
         Assert.Null(_cluster[3].Partition().Replica.Corruption.Detected);
         Assert.Single(_cluster[3].Disk.ListDirectories("quarantine"));
+    }
+
+    [Fact]
+    public void A_stale_replica_that_has_to_lead_serves_no_deleted_key()
+    {
+        Open(Compacted);
+        Write("a=1");
+        AllComeToHold("0:a=1");
+        var backup = _cluster[3].Disk.Copy();
+        Write("a= b=1");
+        AllComeToHold("2:b=1");
+        _cluster[2].Kill(isNoticed: true);
+        _cluster[3].Kill(isNoticed: true);
+        _cluster[3].Restore(backup);
+        _cluster[3].Start();
+        _cluster.Run(3000);
+        Write("c=1");
+        _cluster[1].Kill(isNoticed: true);
+        _cluster.Delayed = (nameof(RaftMessageKind.TimeoutNow), TimeSpan.FromMilliseconds(100));
+
+        _cluster[2].Start();
+
+        var stale = _cluster[3].Partition();
+        _cluster.RunUntil(() => stale.Status.CanServe, 20_000, "the stale replica leads");
+        Assert.Equal(ReadStatus.StorageError, stale.ReadFromDisk(Offset.Zero, 1, true, false).Status);
+        _cluster.RunUntil(() => _cluster[2].Partition().Status.CanServe, 20_000, "the intact replica leads");
     }
 
     [Fact]

@@ -35,6 +35,9 @@ internal sealed class CorruptionRepair(
     /// <summary>The first known corruption, or null. Thread-safe.</summary>
     internal LogCorruption? Detected => _corruption ?? (closed.IsClosed ? null : ranges.Corruption);
 
+    /// <summary>True if no other member stores records. Thread-safe.</summary>
+    internal bool IsOnlyCopy => _isOnlyCopy;
+
     /// <summary>False while the replica is waiting to be refilled.</summary>
     internal bool MayQuiesce =>
         _corruption is null || !RedundancyCheck.OthersFormMajority(node.Configuration, node.Self());

@@ -30,6 +30,9 @@ internal sealed class MissingSegments(
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
     private readonly PartitionLog _log = log.Store;
+
+    // The members that have responded without the preceding entry.
+    private HashSet<Member>? _lacking;
     private ITimer? _retry;
     private bool _isReported;
 
@@ -40,6 +43,13 @@ internal sealed class MissingSegments(
     /// True if the log's first offset is higher than its trim entries explain, as of the last commit.
     /// </summary>
     internal bool StartsLate => LogStartOffset < _log.FirstOffset;
+
+    /// <summary>True if this leader lacks segments that another replica has, or may have.</summary>
+    internal bool MayExistElsewhere =>
+        StartsLate && node.IsLeader && AreMissing && Sources.Any(member => _lacking?.Contains(member) != true);
+
+    private IEnumerable<Member> Sources =>
+        node.Configuration.AllMembers().Where(member => !member.IsWitness && member.Node != node.SelfId);
 
     /// <summary>
     /// True if the oldest segments are known to be missing. This requires a commit in the current term. Until then, a
@@ -77,26 +87,31 @@ internal sealed class MissingSegments(
             Anchor: null,
             CleanedEnd: Offset.Zero
         );
-        foreach (var member in node.Configuration.AllMembers())
-        {
-            if (member.IsWitness || member.Node == node.SelfId)
-                continue;
-            if (node.IsLeader || member.Node == node.LeaderId)
-                sender.Send(request.ToMessage(node, member, Sequence));
-        }
-
+        foreach (var member in Sources.Where(member => node.IsLeader || member.Node == node.LeaderId))
+            sender.Send(request.ToMessage(node, member, Sequence));
         _retry = scheduler.PostAfter(RetryInterval, Retry);
     }
 
     /// <summary>Handles a repair response. Its chunk is borrowed for the call.</summary>
     internal void OnResponse(in RaftMessage message)
     {
+        if (_retry is null || message.IsTemporaryRejection || !AreMissing)
+            return;
+
         // A source that has trimmed the entry supplies it from a quarantined log. Ignore such an entry,
         // because a refill does not read quarantined logs.
-        if (_retry is null || message is not { IsTrimmed: false, Chunk: { } chunk } || !AreMissing)
+        var source = new Member(message.From, message.FromReplica);
+        if (
+            message is not { IsTrimmed: false, Chunk: { } chunk }
+            || EntryBlock.TryDecode(chunk.Span) is not { } block
+            || block.Entries[0].Entry.Index >= _log.FirstIndex
+        )
+        {
+            (_lacking ??= []).Add(source);
             return;
-        if (EntryBlock.TryDecode(chunk.Span) is not { } block || block.Entries[0].Entry.Index >= _log.FirstIndex)
-            return;
+        }
+
+        _lacking?.Remove(source);
         corruption.Found(
             new LogCorruption(
                 CorruptionKind.MissingStart,
