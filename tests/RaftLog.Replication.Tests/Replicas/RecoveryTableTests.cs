@@ -7,7 +7,7 @@ namespace RaftLog.Replication.Tests.Replicas;
 /// <summary>Checks the rules of ADR 0043 for every combination of facts.</summary>
 public class RecoveryTableTests
 {
-    private const int Flags = 10;
+    private const int Flags = 11;
 
     [Fact]
     public void A_replica_that_may_have_lost_a_vote_or_an_entry_is_no_clean_voter() =>
@@ -92,6 +92,21 @@ public class RecoveryTableTests
         );
 
     [Fact]
+    public void A_closed_log_that_another_copy_can_repair_waits_for_it() =>
+        Require(
+            static (facts, decision) =>
+                facts is not { IsRepairable: true, HasSegments: true, Peers: >= KnownPeers.Copies }
+                || decision.AwaitsRepair
+        );
+
+    [Fact]
+    public void Only_an_unclean_election_can_use_a_log_that_was_closed_for_its_membership() =>
+        Require(
+            static (facts, decision) =>
+                !decision.IsElectable || (decision is { Step: not Use, IsSuspect: true } && !facts.NeedsEveryEntry)
+        );
+
+    [Fact]
     public void Every_step_advances_the_stage() =>
         Require(
             static (facts, decision) =>
@@ -125,6 +140,7 @@ public class RecoveryTableTests
         from peers in Enum.GetValues<KnownPeers>()
         from source in Enum.GetValues<MembershipSource>()
         from bits in Enumerable.Range(0, 1 << Flags)
+        where fault != LogFault.None || bits < 1024 // An intact log needs no repair.
         select new RecoveryFacts
         {
             Stage = stage,
@@ -142,5 +158,6 @@ public class RecoveryTableTests
             AcksFromMemory = (bits & 128) != 0,
             HasOtherVoters = (bits & 256) != 0,
             LacksReportedVoter = (bits & 512) != 0,
+            IsRepairable = (bits & 1024) != 0,
         };
 }

@@ -12,5 +12,11 @@ internal readonly record struct RecoveryDecision(
     bool HasMissedConfiguration
 )
 {
+    /// <inheritdoc cref="RecoveredReplica.AwaitsRepair"/>
+    internal bool AwaitsRepair { get; init; }
+
+    /// <inheritdoc cref="RecoveredReplica.IsElectable"/>
+    internal bool IsElectable { get; init; }
+
     internal bool IsFinal => Step >= RecoveryStep.Use;
 }

@@ -21,6 +21,9 @@ internal readonly record struct RecoveryFacts
     /// <summary>False if no segment file remains, so that giving the log up loses nothing.</summary>
     internal bool HasSegments { get; init; }
 
+    /// <summary>True if the fault is a range of entries that another replica could supply.</summary>
+    internal bool IsRepairable { get; init; }
+
     /// <summary>True if a lost tail was truncated. The replica may have acknowledged those entries.</summary>
     internal bool HasDiscardedTail { get; init; }
 

@@ -25,7 +25,20 @@ internal static class RecoveryTable
             || facts.HasDiscardedTail
             || hasMissedConfiguration
             || (facts.IsMarkedSuspect && keepsMark);
-        return new(step, isSuspect, isRefilling, hasMissedConfiguration);
+        return new(step, isSuspect, isRefilling, hasMissedConfiguration)
+        {
+            AwaitsRepair =
+                facts is { IsRepairable: true, HasSegments: true }
+                && (facts.Peers >= KnownPeers.Copies || step == AwaitLeader),
+            IsElectable =
+                facts
+                    is {
+                        IsRepairable: true,
+                        NeedsEveryEntry: false,
+                        Stage: Settled,
+                        Membership: LatestMembership.Corrupt
+                    },
+        };
     }
 
     private static RecoveryStep StepWithUsableLog(in RecoveryFacts facts) =>

@@ -78,6 +78,8 @@ internal sealed class ReplicaRecovery(
             IsWitness = IsWitness,
             NeedsEveryEntry = !state.MayLackEntries,
             HasSegments = attempt.Recovered.HasSegments,
+            IsRepairable =
+                attempt.Log is { Corruption: { } fault, Repairer.IsAvailable: true } && RangeRepair.Handles(fault),
             HasDiscardedTail = attempt.Recovered.HasDiscardedTail,
             IsStoppedForRefill = hints.Corruption is not null,
             IsMarkedSuspect = (_replica.Flags & ReplicaFlags.Suspect) != 0,
@@ -194,19 +196,9 @@ internal sealed class ReplicaRecovery(
             IsPersisted = isPersisted,
             Replay = attempt.Replay,
             SkippedRanges = _skippedRanges,
-            IsElectable =
-                state.MayLackEntries
-                && corruption is not null
-                && log.Repairer.IsAvailable
-                && attempt.Stage == RecoveryStage.Settled
-                && members.Latest == LatestMembership.Corrupt,
+            IsElectable = decision.IsElectable,
             AwaitsLeader = decision.Step == RecoveryStep.AwaitLeader,
-            AwaitsRepair =
-                corruption is not null
-                && attempt.Recovered.HasSegments
-                && log.Repairer.IsAvailable
-                && RangeRepair.Handles(corruption)
-                && (members.Peers >= KnownPeers.Copies || decision.Step == RecoveryStep.AwaitLeader),
+            AwaitsRepair = decision.AwaitsRepair,
             Hints = hints,
         };
     }
