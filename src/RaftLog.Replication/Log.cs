@@ -127,7 +127,7 @@ internal static partial class Log
     [LoggerMessage(
         2114,
         LogLevel.Error,
-        "Missing segments in {Partition}: this leader's log starts at offset {First}, but the partition starts at {Start}. Consumers skip the offsets between. If another replica still has them, that replica takes over and refills this one. Otherwise restore the files from a backup"
+        "Missing segments in {Partition}: this leader's log starts at offset {First}, but the partition starts at {Start}. Fetches of the offsets between fail until every other replica has responded. If one has them, it takes over and refills this one. Otherwise consumers skip them; restore the files from a backup. To skip them now, run 'raftlog topic trim'"
     )]
     internal static partial void OldestSegmentsMissing(ILogger logger, string partition, Offset first, Offset start);
 
@@ -198,6 +198,18 @@ internal static partial class Log
 
     [LoggerMessage(2112, LogLevel.Warning, "Discarding corrupt entries of {Replica} at an operator's request: {Range}")]
     internal static partial void DiscardingCorruptRange(ILogger logger, string replica, string range);
+
+    [LoggerMessage(
+        2115,
+        LogLevel.Warning,
+        "Aborting transactions in {Replica}: producers {Producers} had open transactions at discarded offset {Offset}. Their records before it are hidden from read_committed consumers, even if they were committed"
+    )]
+    internal static partial void DiscardAbortsTransactions(
+        ILogger logger,
+        string replica,
+        string producers,
+        Offset offset
+    );
 
     [LoggerMessage(
         2113,

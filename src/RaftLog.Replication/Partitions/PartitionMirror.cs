@@ -192,14 +192,7 @@ public sealed class PartitionMirror
     }
 
     private bool TryAbort(ProducerStateEntry producer) =>
-        TryAppendBatch(
-            _payloads.Copy(
-                ControlBatch.Build(
-                    new(ControlRecordType.Abort, producer.Id, producer.Epoch, MarkerMetadata.NoCoordinator, _log.NowMs),
-                    End
-                )
-            )
-        );
+        TryAppendBatch(_payloads.Copy(ControlBatch.Build(producer.ForcedAbort(_log.NowMs), End)));
 
     /// <summary>Takes ownership of one reference to a batch whose base offset is the log end offset.</summary>
     private bool TryAppendBatch(Payload batch)

@@ -1,8 +1,10 @@
 using System.Buffers;
 using RaftLog.Primitives;
+using RaftLog.Records;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Mirroring;
 using RaftLog.Replication.Producers;
+using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Shares;
 using RaftLog.Replication.State;
 using RaftLog.Replication.Tiering;
@@ -15,7 +17,7 @@ namespace RaftLog.Replication.Partitions;
 /// A snapshot is <c>u8 version</c>, the log start offset and the producer table, and in version 2 the tagged
 /// <see cref="SnapshotParts"/> of the other sections (docs/internals/log-format.md).
 /// </remarks>
-internal sealed class PartitionState : IPartitionState
+internal sealed class PartitionState : IPartitionState, ITransactionalState
 {
     private const byte SnapshotVersion = 1;
     private const byte SnapshotVersionWithParts = 2;
@@ -146,6 +148,19 @@ internal sealed class PartitionState : IPartitionState
 
     public bool HasSkippedRecords(Offset from) =>
         Array.Exists(Transactions.Undecided, range => range.EndOffset == from);
+
+    public ITransactionalState CreateEmpty() => new PartitionState(new ProducerLimits(long.MaxValue));
+
+    public IEnumerable<TransactionMarker> AbortOpenTransactions()
+    {
+        for (var producer = Producers.FirstInTransaction; producer is not null; producer = producer.Next)
+            yield return producer.ForcedAbort(timestampMs: 0);
+    }
+
+    public bool IsForcedAbort(in LogEntry entry, ReadOnlySpan<byte> payload) =>
+        entry.Kind == EntryKind.Data
+        && ControlBatch.TryRead(payload, out var marker)
+        && marker.CoordinatorEpoch == MarkerMetadata.NoCoordinator;
 
     public void WriteSnapshot(IBufferWriter<byte> output)
     {

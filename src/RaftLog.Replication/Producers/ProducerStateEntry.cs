@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using RaftLog.Primitives;
+using RaftLog.Records;
 
 namespace RaftLog.Replication.Producers;
 
@@ -104,6 +105,10 @@ internal sealed class ProducerStateEntry(long id)
         if (LastMarker is { } marker)
             into.Add(marker.Offset);
     }
+
+    /// <summary>Returns the marker that aborts the open transaction without its coordinator.</summary>
+    internal TransactionMarker ForcedAbort(long timestampMs) =>
+        new(ControlRecordType.Abort, id, Epoch, MarkerMetadata.NoCoordinator, timestampMs);
 
     internal ProducerDescription Describe() =>
         new(id, Epoch, _newest.LastSequence, LastAppendTimeMs)

@@ -2,6 +2,7 @@ using System.Buffers;
 using RaftLog.Primitives;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Log.Maintenance;
+using RaftLog.Storage.Log.Reading;
 
 namespace RaftLog.Replication.Replicas;
 
@@ -33,6 +34,32 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
         _skipped.UnionWith(
             ranges.Where(range => state.HasSkippedRecords(range.Offset)).Select(static range => range.Index)
         );
+
+    /// <summary>
+    /// Notes that a repair has put other entries at <paramref name="index"/> than the state may have replayed, so that
+    /// the state is rebuilt. Does not block.
+    /// </summary>
+    internal void Invalidate(LogIndex index) => _skipped.Add(index);
+
+    /// <summary>True if a repaired block has a marker that a discard may have written. Does not block.</summary>
+    internal bool HasForcedAbort(EntryBlock block) =>
+        state is ITransactionalState transactional
+        && block.Entries.Any(each => transactional.IsForcedAbort(each.Entry, each.Payload.Span));
+
+    /// <summary>
+    /// Returns a second state that follows the entries of a segment's repaired copy; null without transactions.
+    /// </summary>
+    /// <param name="first">The segment's first index.</param>
+    internal ITransactionalState? Follow(SegmentRepair repair, LogIndex first)
+    {
+        if ((state as ITransactionalState)?.CreateEmpty() is not { } follower)
+            return null;
+        var snapshot = SnapshotBefore(first, newerThan: LogIndex.Zero);
+        var lastIndex = snapshot?.LastIndex ?? LogIndex.Zero;
+        follower.Restore(lastIndex, snapshot is null ? default : snapshot.State.Span);
+        repair.Observe(LogIndex.Max(lastIndex + 1, log.FirstIndex), follower.Replay);
+        return follower;
+    }
 
     /// <summary>Restores the state when the log is opened.</summary>
     /// <param name="snapshot">The newest readable snapshot.</param>

@@ -144,7 +144,7 @@ internal static class CorruptionResource
             ErrorCode.KafkaStorageError => ApiException.Of(
                 response.Error,
                 $"Broker {leader} could not rewrite a segment of {partition}",
-                "its disk is full or failing, or the segment has another corrupt range that was not named or is not lost. The broker log has the cause."
+                "its disk is full or failing, the segment has another corrupt range that was not named or is not lost, or the range is too short to abort the transactions that were open there. The broker log has the cause."
             ),
             _ => ApiException.Of(response.Error, $"Cannot discard the corrupt ranges of {partition}"),
         };

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
+using RaftLog.Records;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Log.Maintenance;
 
@@ -34,6 +35,9 @@ internal sealed class RepairAttempt(
     private LogIndex _end;
     private long? _awaitsRollSince;
     private SegmentRepair? _repair;
+
+    // The state at the end of the copy so far. It is replayed only for a discard.
+    private ITransactionalState? _copyState;
     private bool _correctsTerms;
 
     /// <summary>
@@ -185,8 +189,15 @@ internal sealed class RepairAttempt(
 
         _awaitsRollSince = null;
         FindBounds();
+        var discards = segment.Ranges.Any(static range => range.IsDiscarded);
         RunOnIo(
-            () => _repair = _log.Repairer.Begin(_first),
+            () =>
+            {
+                _repair = _log.Repairer.Begin(_first);
+                if (discards && _repair is not null)
+                    _copyState = log.Replayer.Follow(_repair, _first);
+                return _repair;
+            },
             repair =>
             {
                 if (repair is null)
@@ -199,27 +210,73 @@ internal sealed class RepairAttempt(
 
     private bool IsRewritable() => _log.Rewriter.RewritableEnd(_log.LastIndex) > _first;
 
-    private void Continue(SegmentRepair repair, Func<RewriteStatus> step) => RunOnIo(step, status =>
-        {
-            if (status == RewriteStatus.Done)
-                Swap(repair);
-            else if (status != RewriteStatus.More)
-                FailFor(status);
-            else if (repair.Missing is not { } missing)
-                Continue(repair, () => repair.Step(StepBytes));
-            else if (segment.RangeAt(missing.Index) is { IsDiscarded: true } range)
-                Continue(repair, () => repair.Discard(range.Corruption, _log.Epochs));
-            else
-                Fetch(missing, result => Fill(repair, missing, result));
-        });
+    private void Continue(SegmentRepair repair, Func<RewriteStatus> step) =>
+        RunOnIo(step, status => Continue(repair, status));
+
+    private void Continue(SegmentRepair repair, RewriteStatus status)
+    {
+        if (status == RewriteStatus.Done)
+            Swap(repair);
+        else if (status != RewriteStatus.More)
+            FailFor(status);
+        else if (repair.Missing is not { } missing)
+            Continue(repair, () => repair.Step(StepBytes));
+        else if (segment.RangeAt(missing.Index) is { IsDiscarded: true } range)
+            Discard(repair, range.Corruption);
+        else
+            Fetch(missing, result => Fill(repair, missing, result));
+    }
+
+    /// <summary>
+    /// Aborts the transactions that are open at the range, because it may have held their markers. Otherwise they would
+    /// stay open, or take the outcome of their producers' next transactions.
+    /// </summary>
+    private void Discard(SegmentRepair repair, LogCorruption range)
+    {
+        List<TransactionMarker> open = [.. _copyState?.AbortOpenTransactions() ?? []];
+        var unwritten = new Queue<TransactionMarker>(open);
+        RunOnIo(
+            () => repair.Discard(range, _log.Epochs, unwritten),
+            status =>
+            {
+                // A range with room for no marker has held none.
+                if (unwritten.Count == open.Count)
+                {
+                    Continue(repair, status);
+                }
+                else if (unwritten.Count > 0)
+                {
+                    Fail(
+                        $"offsets {range.Offset} to {range.EndOffset - 1} may have ended any of {open.Count} open transactions, and are too few to abort them all. To remove them, run 'raftlog topic trim --before {range.EndOffset}'"
+                    );
+                }
+                else
+                {
+                    Log.DiscardAbortsTransactions(
+                        logger,
+                        log.Name,
+                        string.Join(", ", open.Select(static each => each.ProducerId)),
+                        range.Offset
+                    );
+                    log.Replayer.Invalidate(range.Index);
+                    Continue(repair, status);
+                }
+            }
+        );
+    }
 
     private void Fill(SegmentRepair repair, LogCorruption missing, FetchResult result)
     {
         _correctsTerms |= result.CorrectsTerms;
-        if (result.Block is { } block)
-            Continue(repair, () => repair.Fill(block));
-        else
+        if (result.Block is not { } block)
+        {
             FailFor(segment.RecordResult(missing, result));
+            return;
+        }
+
+        if (log.Replayer.HasForcedAbort(block))
+            log.Replayer.Invalidate(missing.Index);
+        Continue(repair, () => repair.Fill(block));
     }
 
     private void Swap(SegmentRepair repair)

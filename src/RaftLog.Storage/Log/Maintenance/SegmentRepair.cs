@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Records;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log.Format;
 using RaftLog.Storage.Log.Reading;
@@ -16,6 +17,7 @@ public sealed class SegmentRepair : ISegmentReplacement
     private readonly Segment? _next;
     private readonly SparseRow _end;
     private SegmentDraft? _draft;
+    private EntryVisitor? _observer;
     private bool _hasLogChanged;
 
     /// <param name="source">The corrupt segment.</param>
@@ -39,6 +41,24 @@ public sealed class SegmentRepair : ISegmentReplacement
     private SegmentDraft Draft => _draft!;
 
     private LogIndex NextIndex => Draft.Content.LastIndex + 1;
+
+    /// <summary>
+    /// Passes the intact entries from <paramref name="from"/> to the segment's start to <paramref name="observer"/>,
+    /// and later each entry of the copy. Call it before the first step.
+    /// </summary>
+    /// <exception cref="StorageFailedException">An I/O error.</exception>
+    public void Observe(LogIndex from, EntryVisitor observer)
+    {
+        _observer = observer;
+        if (from < _source.FirstIndex)
+            _log.Reader.Scan(from, _source.FirstIndex, long.MaxValue, Visit, static _ => true);
+
+        bool Visit(in LogEntry entry, ReadOnlySpan<byte> payload)
+        {
+            observer(entry, payload);
+            return true;
+        }
+    }
 
     /// <summary>
     /// Copies about <paramref name="bytesMax"/> bytes. <see cref="RewriteStatus.Done"/> means that the draft is ready
@@ -75,25 +95,26 @@ public sealed class SegmentRepair : ISegmentReplacement
             if (block.Entries[0].Entry.Term < Draft.Content.LastTerm)
                 return RewriteStatus.LogChanged;
             foreach (var (entry, payload) in block.Entries)
-                Draft.Add(Clip(entry, missing), payload.Span);
+                Add(Clip(entry, missing), payload.Span);
             return Advance();
         });
 
     /// <summary>
     /// Replaces <see cref="Missing"/>, up to the end of <paramref name="range"/>, with one gap entry per term.
     /// </summary>
+    /// <param name="markers">Take the range's first indexes and offsets. Those that do not fit stay in the queue.</param>
     /// <inheritdoc cref="Step" path="/exception"/>
-    public RewriteStatus Discard(LogCorruption range, EpochTable epochs) =>
+    public RewriteStatus Discard(LogCorruption range, EpochTable epochs, Queue<TransactionMarker>? markers = null) =>
         Run(() =>
         {
             var until = range.NextIndex < Missing!.NextIndex ? range : Missing;
             foreach (var start in epochs.Rows)
             {
                 if (start.StartIndex > NextIndex && start.StartIndex < until.NextIndex)
-                    AddGap(epochs, start.StartIndex, start.StartOffset);
+                    AddGap(epochs, start.StartIndex, start.StartOffset, markers);
             }
 
-            AddGap(epochs, until.NextIndex, until.EndOffset);
+            AddGap(epochs, until.NextIndex, until.EndOffset, markers);
             return Advance();
         });
 
@@ -172,27 +193,46 @@ public sealed class SegmentRepair : ISegmentReplacement
         return RewriteStatus.More;
     }
 
-    private void AddGap(EpochTable epochs, LogIndex nextIndex, Offset endOffset)
+    private void AddGap(EpochTable epochs, LogIndex nextIndex, Offset endOffset, Queue<TransactionMarker>? markers)
     {
-        var content = Draft.Content;
-        var gap = new LogEntry
+        // A marker needs one index and one offset. Any remaining offsets need another index.
+        while (markers?.Count > 0 && Rest() is { IndexSpan: 1, RecordSpan: 1 } or { IndexSpan: > 1, RecordSpan: > 0 })
         {
-            Kind = EntryKind.Gap,
-            Index = NextIndex,
-            Term = epochs.TermAt(NextIndex) is var term && term > content.LastTerm ? term : content.LastTerm,
-            BaseOffset = content.EndOffset,
-            IndexSpan = checked((int)(nextIndex - NextIndex)),
-            RecordSpan = endOffset - content.EndOffset,
-            AppendTimeMs = Math.Max(0, content.LastAppendTimeMs),
-        };
-        Draft.Add(gap, default);
+            var entry = Rest() with { Kind = EntryKind.Data, IndexSpan = 1, RecordSpan = 1 };
+            var marker = markers.Dequeue() with { TimestampMs = entry.AppendTimeMs };
+            Add(entry, ControlBatch.Build(marker, entry.BaseOffset, entry.Term));
+        }
+
+        if (NextIndex < nextIndex)
+            Add(Rest(), default);
+
+        LogEntry Rest() =>
+            new()
+            {
+                Kind = EntryKind.Gap,
+                Index = NextIndex,
+                Term =
+                    epochs.TermAt(NextIndex) is var term && term > Draft.Content.LastTerm
+                        ? term
+                        : Draft.Content.LastTerm,
+                BaseOffset = Draft.Content.EndOffset,
+                IndexSpan = checked((int)(nextIndex - NextIndex)),
+                RecordSpan = endOffset - Draft.Content.EndOffset,
+                AppendTimeMs = Math.Max(0, Draft.Content.LastAppendTimeMs),
+            };
+    }
+
+    private void Add(in LogEntry entry, ReadOnlySpan<byte> payload)
+    {
+        Draft.Add(entry, payload);
+        _observer?.Invoke(entry, payload);
     }
 
     private bool Copy(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
         _hasLogChanged = entry.Index != NextIndex;
         if (!_hasLogChanged)
-            Draft.Add(entry, payload);
+            Add(entry, payload);
         return !_hasLogChanged;
     }
 
