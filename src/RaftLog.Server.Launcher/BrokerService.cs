@@ -82,7 +82,6 @@ internal sealed class BrokerService(
         };
         var broker = await start(options, dependencies, stopping);
         HasStarted = true;
-        StartupPages.Release();
         await ReportReadyAsync(broker);
         return broker;
     }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Extensions.Logging;
 using RaftLog.Net;
 using RaftLog.Primitives;
@@ -41,7 +42,7 @@ internal sealed class MemoryReclaimer : IDisposable
     private readonly ILogger _logger;
     private readonly ITimer _timer;
     private long _allocated;
-    private long _residentAfterCollection = Environment.WorkingSet;
+    private long _residentAfterCollection = PrivateResidentBytes();
     private int _quietIntervals;
     private long _pooledPeak;
     private long _usedInWindow;
@@ -83,6 +84,27 @@ internal sealed class MemoryReclaimer : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
+    /// <summary>On Linux, leaves out the pages of mapped files, which the kernel can drop at any time.</summary>
+    private static long PrivateResidentBytes()
+    {
+        try
+        {
+            if (
+                OperatingSystem.IsLinux()
+                && File.ReadAllText("/proc/self/statm").Split(' ') is [_, var all, var shared, ..]
+            )
+                return (Pages(all) - Pages(shared)) * Environment.SystemPageSize;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // There is no /proc, or no free file descriptor.
+        }
+
+        return Environment.WorkingSet;
+
+        static long Pages(string field) => long.Parse(field, CultureInfo.InvariantCulture);
+    }
+
     private void Run()
     {
         var hasShrunk = TrimUnusedBuffers();
@@ -91,7 +113,7 @@ internal sealed class MemoryReclaimer : IDisposable
         var allocated = GC.GetTotalAllocatedBytes();
         _quietIntervals = allocated - _allocated < BusyBytesMin ? _quietIntervals + 1 : 0;
         _allocated = allocated;
-        var resident = Environment.WorkingSet;
+        var resident = PrivateResidentBytes();
         var growth = resident - _residentAfterCollection;
         var hasBecomeQuiet = _quietIntervals == QuietIntervalsMin && growth > ReclaimedBytesMin;
         var isNearBudget = resident > _budget / 8 * 7 && growth > resident / 16;
@@ -134,7 +156,7 @@ internal sealed class MemoryReclaimer : IDisposable
             blocking: compacts,
             compacting: compacts
         );
-        _residentAfterCollection = Environment.WorkingSet;
+        _residentAfterCollection = PrivateResidentBytes();
         if (_residentAfterCollection > _budget)
             Log.MemoryBudgetExceeded(_logger, _residentAfterCollection >> 20, _budget.Value >> 20);
     }

@@ -23,8 +23,8 @@ internal sealed partial class MemoryBudgetSuite(
     private const int BatchesInFlight = 8;
     private const int KeysPerBatch = 40_000;
 
-    /// <summary>64 MiB for the runtime, and a margin for what the allocators retain.</summary>
-    private const long IdleBytesMax = 80 << 20;
+    /// <summary>The runtime's share of the budget.</summary>
+    private const long IdleBytesMax = 64 << 20;
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(1);
 
     private readonly ChaosCluster _cluster = new(broker, brokers, $"memory={budgetMiB}MiB", "logging.level=warn");
@@ -55,11 +55,9 @@ internal sealed partial class MemoryBudgetSuite(
             lost == 0 && _acknowledged.Count >= Producers * BatchesInFlight,
             $"{lost} of {_acknowledged.Count}"
         );
-        var peaks = _cluster
-            .Running.Select(i => ProcessUsage.PeakResidentBytes(_cluster.ProcessOf(i).Id) >> 20)
-            .ToList();
+        var peaks = PrivateBytes(ProcessUsage.PeakResidentBytes).Select(static bytes => bytes >> 20).ToList();
         verdict.Check(
-            $"resident memory stays below {budgetMiB} MiB",
+            $"private memory stays below {budgetMiB} MiB",
             peaks.Max() < budgetMiB,
             $"peaks of {string.Join(", ", peaks)} MiB"
         );
@@ -128,7 +126,12 @@ internal sealed partial class MemoryBudgetSuite(
         return KeyMapInUse().IsMatch(await http.GetStringAsync(new Uri(_cluster.AdminOf(0), "metrics")));
     }
 
-    private long MostResident() => _cluster.Running.Max(i => ProcessUsage.ResidentBytes(_cluster.ProcessOf(i).Id));
+    private long MostResident() => PrivateBytes(ProcessUsage.ResidentBytes).Max();
+
+    private IEnumerable<long> PrivateBytes(Func<int, long> resident) =>
+        _cluster
+            .Running.Select(i => _cluster.ProcessOf(i).Id)
+            .Select(id => resident(id) - ProcessUsage.MappedFileBytes(id));
 
     private static ReadOnlySpan<byte> Fetches(int partition)
     {

@@ -12,6 +12,9 @@ internal static class ProcessUsage
     /// <summary>The highest resident memory since the process started, or since <see cref="ResetPeak"/>.</summary>
     internal static long PeakResidentBytes(int process) => StatusOf(process, "VmHWM:") << 10;
 
+    /// <summary>The resident pages of mapped files, such as the executable, which the kernel can drop.</summary>
+    internal static long MappedFileBytes(int process) => StatusOf(process, "RssFile:") << 10;
+
     internal static void ResetPeak(int process) => File.WriteAllText($"/proc/{process}/clear_refs", "5");
 
     internal static int Threads(int process) => (int)StatusOf(process, "Threads:");
