@@ -133,7 +133,7 @@ public class PeerFrameBenchmarks : IFrameSink
         // The buffer takes ownership of one reference per payload, as it does for entries from a log.
         foreach (var entry in _entries)
             entry.Payload!.AddReference();
-        FrameEncoder.OpenMessages(_buffer!, FrameType.Appends);
+        PeerFrameEncoder.OpenMessages(_buffer!, FrameType.Appends);
         RaftMessageCodec.Write(_buffer!, _group, _append);
         EntryCodec.Write(_buffer!, _append, _entries);
         _buffer!.Count++;

@@ -193,10 +193,10 @@ public class AdmissionTests
         using var client = await ShakeHandsAsync(b, "test");
         var frame = how switch
         {
-            "damaged" => Frames.Write(static buffer => FrameEncoder.WritePing(buffer, 1)),
+            "damaged" => Frames.Write(static buffer => PeerFrameEncoder.WritePing(buffer, 1)),
             "senseless" => Frames.Wrap(FrameType.Messages, [9, 0, 0, 0]),
             "unknown" => Frames.Wrap((FrameType)99, []),
-            _ => Frames.Write(FrameEncoder.WriteGoAway),
+            _ => Frames.Write(PeerFrameEncoder.WriteGoAway),
         };
         if (how == "damaged")
             frame[^1] ^= 1;
@@ -221,7 +221,7 @@ public class AdmissionTests
             .GetStream()
             .WriteAsync(
                 Frames.Write(static buffer =>
-                    FrameEncoder.WriteNodeHeartbeat(buffer, new NodeHeartbeat(new QuiesceDigest(5, 6)))
+                    PeerFrameEncoder.WriteNodeHeartbeat(buffer, new NodeHeartbeat(new QuiesceDigest(5, 6)))
                 ),
                 Token
             );

@@ -39,7 +39,7 @@ namespace RaftLog.Server.Tests;
 /// <summary>Options for a <see cref="TestBroker"/>.</summary>
 internal sealed record TestBrokerOptions
 {
-    public ConnectionOptions Connections { get; init; } = new();
+    public ConnectionLimits Connections { get; init; } = new();
 
     public FetchOptions Fetch { get; init; } = new();
 

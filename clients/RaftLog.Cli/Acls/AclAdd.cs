@@ -34,7 +34,7 @@ internal sealed class AclAdd : Verb
 
         var admin = await run.ConnectAdminAsync();
         var summary = DisplayFormat.Count(acls.Count, "ACL");
-        var change = new Change(
+        var change = new PlannedChange(
             $"add {summary}",
             $"Added {summary}.",
             new Row { { "rules", Cell.Table(acls.Select(AclCommandOptions.RowOf)) } },

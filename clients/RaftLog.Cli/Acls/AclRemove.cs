@@ -36,7 +36,7 @@ internal sealed class AclRemove : Verb
         var summary = DisplayFormat.Count(acls.Count, "ACL");
         await run.ConfirmAndApplyAsync(
             "AclRemove",
-            new Change(
+            new PlannedChange(
                 $"remove {summary}",
                 $"Removed {summary}.",
                 new Row { { "rules", Cell.Table(acls.Select(AclCommandOptions.RowOf)) } },

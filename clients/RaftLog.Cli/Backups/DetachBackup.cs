@@ -21,7 +21,7 @@ internal sealed class DetachBackup()
         var names = sources.Count == 0 ? "no other backup" : string.Join(", ", sources);
         await run.ApplyAsync(
             "Detach",
-            new Change(
+            new PlannedChange(
                 $"copy the records that this cluster reads from {names}",
                 sources.Count == 0 ? "This cluster needs no other backup." : $"This cluster no longer needs {names}.",
                 new Row { { "sources", Cell.List(sources) } },

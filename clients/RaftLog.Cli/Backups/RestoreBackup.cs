@@ -61,7 +61,7 @@ internal sealed class RestoreBackup : RestoreVerb
                 ? run.ConfirmAndApplyAtAsync(
                     api.Url.ToString(),
                     Kind,
-                    new Change(
+                    new PlannedChange(
                         $"restore backup {id}, and later delete its expired objects, its manifests and any excluded topics",
                         $"Restored backup {id}, and took it over.",
                         row,
@@ -70,7 +70,7 @@ internal sealed class RestoreBackup : RestoreVerb
                 )
                 : run.ApplyAsync(
                     Kind,
-                    new Change(
+                    new PlannedChange(
                         $"restore backup {id}",
                         $"Restored backup {id}. This cluster reads old records from that backup, and deletes nothing there.",
                         row,

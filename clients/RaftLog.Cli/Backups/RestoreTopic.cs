@@ -71,7 +71,7 @@ internal sealed class RestoreTopic : RestoreVerb
             run.IsDryRun || replaces ? await SendAsync(request with { DryRun = true }, describes: true) : null;
         if (planned is not null && !run.IsDryRun)
             RequireAccepted(planned);
-        var change = new Change(
+        var change = new PlannedChange(
             $"restore topic {topic} of backup {id} as {name}{(replaces ? $", and delete the existing topic {name}" : "")}",
             $"Restored topic {name} from backup {id}.",
             row,

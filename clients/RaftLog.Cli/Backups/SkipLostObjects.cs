@@ -39,14 +39,17 @@ internal sealed class SkipLostObjects : Verb
             Require(found, topic);
             await run.ApplyAsync(
                 Kind,
-                new Change($"skip nothing in topic {topic}", $"Topic {topic} has no lost object.", row, static () =>
-                    Task.CompletedTask
+                new PlannedChange(
+                    $"skip nothing in topic {topic}",
+                    $"Topic {topic} has no lost object.",
+                    row,
+                    static () => Task.CompletedTask
                 )
             );
             return;
         }
 
-        var change = new Change(
+        var change = new PlannedChange(
             $"permanently skip {offsets} of topic {topic}",
             $"Skipped {offsets} of topic {topic}.",
             row,

@@ -39,7 +39,7 @@ internal sealed class MetadataRecover : Verb
         run.Terminal.WriteInfo(Risks(copy, unknown));
         return run.ConfirmAndApplyAsync(
             "MetadataRecovery",
-            new Change(
+            new PlannedChange(
                 $"make broker {copy.Node} the only metadata voter of cluster {copy.ClusterId}, and discard all metadata changes after index {copy.LastIndex} of term {copy.LastTerm}",
                 $"Recovered the metadata in {folder}. Start broker {copy.Node} first, then the other brokers: they rejoin automatically.",
                 row,

@@ -57,7 +57,7 @@ internal abstract class ClusterConfigChange(string name, string description, par
         var what =
             $"{DisplayFormat.Count(changes.Count, "config")} of {(broker is null ? "all brokers" : $"broker {broker}")}";
         var confirmation = RetentionChange.ConfirmationOfDefaults(changes.Keys);
-        var all = new Change(
+        var all = new PlannedChange(
             confirmation != Confirmation.Never
                 ? $"change {what}, which may permanently delete records of every topic that uses the default"
                 : $"change {what}",

@@ -87,7 +87,7 @@ internal sealed class ClusterRebalance : Verb
         {
             await run.ApplyAsync(
                 "ClusterRebalance",
-                new Change(
+                new PlannedChange(
                     "change nothing: replicas and leaders are already balanced",
                     "Replicas and leaders are already balanced.",
                     row,
@@ -101,7 +101,7 @@ internal sealed class ClusterRebalance : Verb
         var leaders = DisplayFormat.Count(needingElection.Count, "leader");
         await run.ConfirmAndApplyAsync(
             "ClusterRebalance",
-            new Change(
+            new PlannedChange(
                 $"{(vote is null ? "" : "spread the metadata voters over the racks, ")}reassign {runner.Summary}, and change {leaders}",
                 $"Reassigned {DisplayFormat.Count(planned.Keys.Union(moving).Count(), "partition")}, and changed {leaders}.{(vote is null ? "" : " Spread the metadata voters over the racks.")}",
                 row,

@@ -54,7 +54,7 @@ internal sealed class FeaturesUpgrade : Verb
         });
         await run.ConfirmAndApplyAsync(
             "FeatureUpgrade",
-            new Change(
+            new PlannedChange(
                 $"upgrade {what}, after which a downgrade to an older release may be impossible",
                 $"Upgraded {what}.",
                 new Row { { "features", Cell.Table(rows) } },

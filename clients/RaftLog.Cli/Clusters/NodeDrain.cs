@@ -50,7 +50,7 @@ internal sealed class NodeDrain()
             : leaving.Count > 0 ? "wait for the ongoing reassignments"
             : "reassign nothing";
         var next = $" {(broker.IsFenced ? "Now run" : "Stop it, then run")}: raftlog cluster node remove {id}";
-        var change = new Change(
+        var change = new PlannedChange(
             $"drain broker {id}: {moving}{(vote is null ? "" : $", and {vote.Plan}")}",
             run.WithConnectionFlags($"Broker {id} is drained.{(isRegistered ? next : "")}"),
             new Row

@@ -16,7 +16,7 @@ internal sealed class NodePromote()
         {
             await run.ApplyAsync(
                 "NodePromote",
-                new Change(
+                new PlannedChange(
                     $"keep broker {id} as a voter",
                     $"Broker {id} is already a voter.",
                     RowOf(quorum.Voters.Count),
@@ -48,7 +48,7 @@ internal sealed class NodePromote()
         var voters = quorum.Voters.Count + 1;
         await run.ConfirmAndApplyAsync(
             "NodePromote",
-            new Change(
+            new PlannedChange(
                 $"make broker {id} a metadata voter, so that metadata changes require {(voters / 2) + 1} of {voters} voters",
                 $"Broker {id} is one of {voters} voters.",
                 RowOf(voters),

@@ -54,7 +54,7 @@ internal sealed class NodeRemove : NodeVerb
         var vote = await VoterPlanner.PlanAsync(admin, snapshot, id, run.Token);
 
         var abandoned = replicas > 0 ? $", abandoning {DisplayFormat.Count(replicas, "replica")}" : "";
-        var change = new Change(
+        var change = new PlannedChange(
             $"remove broker {id} from the cluster{abandoned}{(vote is null ? "" : $", and {vote.Plan}")}",
             $"Removed broker {id}. If other brokers list it in cluster.seeds, remove it there.",
             new Row { { "broker", id }, { "vote", vote?.ToRow() } },

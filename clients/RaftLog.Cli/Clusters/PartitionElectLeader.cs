@@ -49,7 +49,7 @@ internal sealed class PartitionElectLeader : Verb
             ? $"every partition that has lost its {(isUnclean ? "majority" : "preferred leader")}"
             : string.Join(", ", named.Distinct());
         var row = new Row { { "type", isUnclean ? "unclean" : "preferred" } };
-        var change = new Change(
+        var change = new PlannedChange(
             isUnclean
                 ? $"run an unclean election for {what}, which permanently loses the records that only the lost brokers have"
                 : $"elect the preferred leader of {what}",

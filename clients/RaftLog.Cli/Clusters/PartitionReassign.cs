@@ -45,7 +45,7 @@ internal sealed class PartitionReassign : PartitionVerb
             to.Length == from.Count ? "" : $", and change its replication factor from {from.Count} to {to.Length}";
         return run.ConfirmAndApplyAsync(
             "PartitionReassign",
-            new Change(
+            new PlannedChange(
                 $"reassign {runner.Summary}{factor}",
                 $"Reassigned partition {name}.",
                 new Row { { "moves", runner.Table } },

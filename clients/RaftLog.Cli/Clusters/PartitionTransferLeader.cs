@@ -53,7 +53,7 @@ internal sealed class PartitionTransferLeader : PartitionVerb
         };
         return run.ApplyAsync(
             "LeaderTransfer",
-            new Change(
+            new PlannedChange(
                 $"make broker {leader} the leader of {name}",
                 $"Broker {leader} is the leader of {name}.",
                 row,

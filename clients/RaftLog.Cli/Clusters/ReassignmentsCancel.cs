@@ -37,7 +37,7 @@ internal sealed class ReassignmentsCancel : Verb
         var what = DisplayFormat.Count(moves.Count, "reassignment");
         await run.ConfirmAndApplyAsync(
             "MoveCancel",
-            new Change(
+            new PlannedChange(
                 $"cancel {what}, and discard the data copied so far",
                 $"Cancelled {what}.",
                 new Row { { "moves", Cell.Table(ClusterRows.Reassignments(moves)) } },

@@ -29,7 +29,7 @@ internal sealed class ReassignmentsThrottle : Verb
         var words = rate is { } bytes ? $"{DisplayFormat.Bytes(bytes)}/s" : "its default";
         await run.ApplyAsync(
             "MoveThrottle",
-            new Change(
+            new PlannedChange(
                 $"set the reassignment throttle to {words}",
                 $"The reassignment throttle is {words}.",
                 new Row { { "perSecondBytes", Cell.Bytes(rate) } },

@@ -6,7 +6,7 @@ namespace RaftLog.Cli.Clusters;
 /// <param name="Voters">The resulting number of voters.</param>
 internal sealed record VoterRemovalPlan(QuorumMember Leaving, QuorumMember? Replacement, int Voters)
 {
-    /// <summary>The description used in the plan of a <see cref="Change"/>.</summary>
+    /// <summary>The description used in the plan of a <see cref="PlannedChange"/>.</summary>
     internal string Plan =>
         Replacement is null
             ? $"remove it from the metadata quorum, which leaves {DisplayFormat.Count(Voters, "voter")}"

@@ -49,7 +49,7 @@ internal sealed class DebugBundle : Verb
         var bundle = new Bundle(run.Token);
         var snapshot = await TakeSnapshotAsync(run, bundle);
         var row = new Row { { "file", path } };
-        await run.ApplyAsync("DebugBundle", new Change($"write {path}", $"Wrote {path}.", row, async () =>
+        await run.ApplyAsync("DebugBundle", new PlannedChange($"write {path}", $"Wrote {path}.", row, async () =>
             {
                 var cluster = snapshot is null
                     ? Task.CompletedTask

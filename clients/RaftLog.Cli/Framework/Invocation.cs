@@ -99,18 +99,18 @@ internal sealed class Invocation : IAsyncDisposable
     /// </summary>
     /// <param name="kind">The <c>kind</c> that identifies the result in machine-readable output.</param>
     /// <param name="changes">The changes, applied in order.</param>
-    internal Task ApplyAsync(string kind, params IReadOnlyList<Change> changes) =>
-        Changes.ApplyAsync(this, kind, changes);
+    internal Task ApplyAsync(string kind, params IReadOnlyList<PlannedChange> changes) =>
+        ChangeRunner.ApplyAsync(this, kind, changes);
 
     /// <summary>
     /// Like <see cref="ApplyAsync"/>, for irreversible changes: first shows the plans and asks for confirmation, unless
     /// <c>--yes</c> is given.
     /// </summary>
-    internal Task ConfirmAndApplyAsync(string kind, params IReadOnlyList<Change> changes) =>
+    internal Task ConfirmAndApplyAsync(string kind, params IReadOnlyList<PlannedChange> changes) =>
         ConfirmAndApplyAtAsync(_connection?.Settings.BootstrapServers, kind, changes);
 
     /// <summary>Applies a change that may or may not be irreversible.</summary>
-    internal Task ConfirmIfNeededAndApplyAsync(string kind, Change change, Confirmation confirmation)
+    internal Task ConfirmIfNeededAndApplyAsync(string kind, PlannedChange change, Confirmation confirmation)
     {
         if (confirmation == Confirmation.Never)
             return ApplyAsync(kind, change);
@@ -121,10 +121,14 @@ internal sealed class Invocation : IAsyncDisposable
     }
 
     /// <summary>Like <see cref="ConfirmAndApplyAsync"/>, but the prompt shows the given address.</summary>
-    internal async Task ConfirmAndApplyAtAsync(string? address, string kind, params IReadOnlyList<Change> changes)
+    internal async Task ConfirmAndApplyAtAsync(
+        string? address,
+        string kind,
+        params IReadOnlyList<PlannedChange> changes
+    )
     {
         if (changes.Count > 0 && !IsDryRun && !Get(Root.Globals.Yes))
-            await Changes.ConfirmAsync(this, changes, address);
+            await ChangeRunner.ConfirmAsync(this, changes, address);
         await ApplyAsync(kind, changes);
     }
 

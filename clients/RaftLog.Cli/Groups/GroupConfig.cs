@@ -73,7 +73,7 @@ internal sealed class GroupConfigChange : Verb
         var discard = await PendingDeadLetters.DescribeDiscardAsync(admin, group, changes, run.Token);
         await run.ConfirmIfNeededAndApplyAsync(
             "GroupConfigChange",
-            new Change($"change {summary}{discard}", $"Changed {summary}.", row, () =>
+            new PlannedChange($"change {summary}{discard}", $"Changed {summary}.", row, () =>
                 admin.AlterGroupConfigAsync(group, changes, run.Token)
             ),
             discard is null ? Confirmation.Never : Confirmation.AtTerminal

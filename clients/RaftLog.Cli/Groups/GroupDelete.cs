@@ -29,7 +29,7 @@ internal sealed class GroupDelete : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var (admin, topic) = (await run.ConnectAdminAsync(), run.Get(_topic));
-        var changes = new List<Change>();
+        var changes = new List<PlannedChange>();
         foreach (var group in run.Get(_groups).Distinct())
         {
             var positions = new GroupPositions(admin, await admin.DescribeGroupAsync(group, run.Token), run.Token);
@@ -56,7 +56,7 @@ internal sealed class GroupDelete : Verb
                 { "offsets", partitions.Length },
             };
             changes.Add(
-                new Change($"delete {summary}{backlog}", $"Deleted {summary}{backlog}.", row, () =>
+                new PlannedChange($"delete {summary}{backlog}", $"Deleted {summary}{backlog}.", row, () =>
                     topic is null ? admin.DeleteGroupAsync(group, run.Token) : positions.DeleteAsync(topic, partitions)
                 )
             );

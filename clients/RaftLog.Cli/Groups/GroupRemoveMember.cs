@@ -45,7 +45,7 @@ internal sealed class GroupRemoveMember : Verb
                 $"raftlog group describe {Phrases.ShellArgument(group.GroupId)}"
             );
 
-        Change Plan(GroupMember member) =>
+        PlannedChange Plan(GroupMember member) =>
             new(
                 $"remove member {member.InstanceId ?? member.MemberId} at {member.Host}, which has {DisplayFormat.Count(member.Partitions.Count, "partition")}, from group {group.GroupId}",
                 $"Removed member {member.InstanceId ?? member.MemberId} from group {group.GroupId}.",

@@ -90,7 +90,7 @@ internal sealed class GroupSeek : Verb
         };
         await run.ConfirmAndApplyAsync(
             "GroupSeek",
-            new Change(
+            new PlannedChange(
                 $"reset the offsets of {summary}, skipping {bound}{DisplayFormat.Count(skipped, "record")} and reprocessing {bound}{repeated:N0}",
                 $"Reset the offsets of {summary}.",
                 row,

@@ -55,9 +55,9 @@ internal sealed class MirrorPromote : Verb
                 ? $"promote {subject} by force, although records may be missing"
                 : $"promote {subject}";
             var preview = request.Force ? new Row { { "partitions", Cell.Table(LossesOf(before, before)) } } : [];
-            await Changes.ConfirmAsync(
+            await ChangeRunner.ConfirmAsync(
                 run,
-                [new Change(plan, "", preview, static () => Task.CompletedTask)],
+                [new PlannedChange(plan, "", preview, static () => Task.CompletedTask)],
                 run.Connection.Settings.BootstrapServers
             );
         }

@@ -21,7 +21,7 @@ internal sealed class MirrorStopVerb : Verb
         var subject = $"the mirror of {api.Source}, which has {DisplayFormat.Count(topics.Count, "topic")}";
         await run.ApplyAsync(
             "MirrorStop",
-            new Change(
+            new PlannedChange(
                 $"stop {subject}",
                 $"Stopped {subject}.",
                 new Row { { "source", api.Source }, { "topics", Cell.List(topics) } },

@@ -44,7 +44,7 @@ internal sealed class ProfileAdd : Verb
                 : $"Added profile {name}. To make it the current profile: raftlog profile use {name}";
         return run.ApplyAsync(
             "ProfileAdd",
-            new Change(
+            new PlannedChange(
                 $"add profile {name} to {file.Location}",
                 done,
                 new Row { { "name", name }, { "current", file.Current == name } },

@@ -25,7 +25,7 @@ internal sealed class ProfileRemove : Verb
             : $"Removed profile {name}.";
         return run.ConfirmAndApplyAsync(
             "ProfileRemove",
-            new Change(
+            new PlannedChange(
                 $"remove profile {name} from {file.Location}",
                 done,
                 new Row { { "name", name } },

@@ -42,7 +42,12 @@ internal sealed class ProfileUse : Verb
         var what = name is null ? "no profile" : $"profile {name}";
         return run.ApplyAsync(
             "ProfileUse",
-            new Change($"use {what}", $"Commands use {what} from now on.", new Row { { "name", name } }, file.SaveAsync)
+            new PlannedChange(
+                $"use {what}",
+                $"Commands use {what} from now on.",
+                new Row { { "name", name } },
+                file.SaveAsync
+            )
         );
     }
 }

@@ -117,7 +117,7 @@ internal sealed class QueueCreate : Verb
             confirmation != Confirmation.Never
                 ? $"set up {summary}, which may delete records permanently"
                 : $"set up {summary}";
-        var change = new Change(plan, $"Set up {summary}.", row, async () =>
+        var change = new PlannedChange(plan, $"Set up {summary}.", row, async () =>
         {
             await topic.ApplyAsync();
             if (deadLetters is not null)

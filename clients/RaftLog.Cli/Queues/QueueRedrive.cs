@@ -123,7 +123,11 @@ internal sealed class QueueRedrive : Verb
                 return;
             }
 
-            await Changes.ConfirmAsync(run, [ChangeOf(run, topic, preview)], run.Connection.Settings.BootstrapServers);
+            await ChangeRunner.ConfirmAsync(
+                run,
+                [ChangeOf(run, topic, preview)],
+                run.Connection.Settings.BootstrapServers
+            );
         }
 
         await run.ApplyAsync(Kind, ChangeOf(run, topic, await redrive.RunAsync(count)));
@@ -166,7 +170,7 @@ internal sealed class QueueRedrive : Verb
     }
 
     /// <summary>Describes a preview or a completed run, which fails if it has left letters out.</summary>
-    private Change ChangeOf(Invocation run, string topic, RedriveReport report)
+    private PlannedChange ChangeOf(Invocation run, string topic, RedriveReport report)
     {
         var summary = $"{DisplayFormat.Count(report.Finished, "dead letter")} of group {run.Get(_group)} from {topic}";
         var (plan, done) = run.Get(_discard) ? ("discard", "Discarded") : ("send back", "Sent back");
@@ -178,7 +182,7 @@ internal sealed class QueueRedrive : Verb
             { "leftOut", Cell.Table(report.Rows) },
         };
         var leftOut = report.LeftOut == 0 ? "" : $", and leave out {report.LeftOut:N0}";
-        return new Change($"{plan} {summary}{leftOut}", $"{done} {summary}.", row, () =>
+        return new PlannedChange($"{plan} {summary}{leftOut}", $"{done} {summary}.", row, () =>
             report.LeftOut == 0
                 ? Task.CompletedTask
                 : throw new CliException(

@@ -42,7 +42,9 @@ internal sealed class QuotaSet : Verb
         );
         await run.ApplyAsync(
             "QuotaSet",
-            new Change($"set {what}", $"Set {what}.", row, () => admin.AlterQuotasAsync(entity, changes, run.Token))
+            new PlannedChange($"set {what}", $"Set {what}.", row, () =>
+                admin.AlterQuotasAsync(entity, changes, run.Token)
+            )
         );
     }
 }

@@ -46,7 +46,7 @@ internal sealed class QuotaUnset : Verb
         var what = DisplayFormat.Count(quotas.Count, "quota");
         await run.ApplyAsync(
             "QuotaUnset",
-            new Change(
+            new PlannedChange(
                 $"remove {what}",
                 $"Removed {what}.",
                 new Row { { "quotas", Cell.Table(QuotaCommandOptions.RowsOf(entity, quotas)) } },

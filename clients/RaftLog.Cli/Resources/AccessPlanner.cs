@@ -15,7 +15,7 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
     private const int AclsPerRequest = 5000;
 
     /// <summary>No API reveals a password, so a credential that exists is left as it is.</summary>
-    internal void PlanUsers(Dictionary<string, UserResource> wanted, Dictionary<string, UserResource> current)
+    internal void PlanUsers(Dictionary<string, UserDefinition> wanted, Dictionary<string, UserDefinition> current)
     {
         foreach (var name in wanted.Keys.Except(current.Keys))
             WarnOfMismatch($"user {name}", AccessRules.ProblemWithUser(name));
@@ -148,7 +148,7 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
             run.Terminal.WriteLines($"Warning: {subject} never matches. {problem}");
     }
 
-    private string? ReadPassword(string name, UserResource user)
+    private string? ReadPassword(string name, UserDefinition user)
     {
         string? password = null;
         string? problem;

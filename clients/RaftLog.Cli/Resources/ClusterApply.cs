@@ -88,8 +88,8 @@ internal sealed class ClusterApply : Verb
             );
     }
 
-    private static Dictionary<string, TopicResource> WithReplicationFactor(
-        Dictionary<string, TopicResource> topics,
+    private static Dictionary<string, TopicDefinition> WithReplicationFactor(
+        Dictionary<string, TopicDefinition> topics,
         short? factor
     ) =>
         topics.ToDictionary(

@@ -15,10 +15,10 @@ internal enum ResourceKind
 }
 
 /// <summary>A topic. In a file, a null number leaves the choice to the cluster.</summary>
-internal sealed record TopicResource(int? Partitions, short? ReplicationFactor, Dictionary<string, string> Configs);
+internal sealed record TopicDefinition(int? Partitions, short? ReplicationFactor, Dictionary<string, string> Configs);
 
 /// <summary>A SCRAM user, and the place of its password.</summary>
-internal sealed record UserResource(
+internal sealed record UserDefinition(
     List<SaslMechanism> Mechanisms,
     string? PasswordVariable = null,
     string? PasswordFile = null
@@ -35,7 +35,7 @@ internal sealed record ClusterResources
     /// <summary>The dynamic configs of all brokers.</summary>
     internal Dictionary<string, string>? BrokerDefaults { get; init; }
 
-    internal Dictionary<string, TopicResource>? Topics { get; init; }
+    internal Dictionary<string, TopicDefinition>? Topics { get; init; }
 
     /// <summary>True if the export could not see every topic, so that none may be pruned.</summary>
     internal bool AreTopicsIncomplete { get; init; }
@@ -43,7 +43,7 @@ internal sealed record ClusterResources
     /// <summary>The configs of groups, by group id.</summary>
     internal Dictionary<string, Dictionary<string, string>>? Groups { get; init; }
 
-    internal Dictionary<string, UserResource>? Users { get; init; }
+    internal Dictionary<string, UserDefinition>? Users { get; init; }
 
     internal List<AclRule>? Acls { get; init; }
 
@@ -126,7 +126,7 @@ internal sealed record ClusterResources
         return row;
     }
 
-    private static Row RowOf(TopicResource topic)
+    private static Row RowOf(TopicDefinition topic)
     {
         var row = new Row { { "partitions", topic.Partitions }, { "replicationFactor", topic.ReplicationFactor } };
         if (topic.Configs.Count > 0)

@@ -63,8 +63,8 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
     }
 
     internal async Task PlanTopicsAsync(
-        Dictionary<string, TopicResource> wanted,
-        Dictionary<string, TopicResource> current,
+        Dictionary<string, TopicDefinition> wanted,
+        Dictionary<string, TopicDefinition> current,
         bool isIncomplete
     )
     {
@@ -98,7 +98,7 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
     }
 
     /// <summary>A dead-letter topic is easily left out of a file, and holds the only copy of each failed job.</summary>
-    private async Task<string> DescribeDeletionAsync(string name, TopicResource topic)
+    private async Task<string> DescribeDeletionAsync(string name, TopicDefinition topic)
     {
         if (!plan.Prunes || !AreEqual("true", topic.Configs.GetValueOrDefault(Configs.TopicConfigs.AcceptsDeadLetters)))
             return $"topic {name} with all its records";
@@ -138,7 +138,7 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
             { "after", each.Value },
         });
 
-    private async Task PlanCreationAsync(string name, TopicResource topic)
+    private async Task PlanCreationAsync(string name, TopicDefinition topic)
     {
         if (
             await FindAcceptedAsync($"topic {name}", topic.Configs, changes =>
@@ -166,7 +166,7 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
             };
     }
 
-    private async Task PlanChangeAsync(string name, TopicResource wanted, TopicResource current)
+    private async Task PlanChangeAsync(string name, TopicDefinition wanted, TopicDefinition current)
     {
         if (wanted.ReplicationFactor is { } factor && factor != current.ReplicationFactor)
             plan.Errors.Add(

@@ -67,7 +67,7 @@ internal sealed class LiveResources(Invocation run, AdminClient admin)
         }
     }
 
-    private async Task<Dictionary<string, TopicResource>> ReadTopicsAsync()
+    private async Task<Dictionary<string, TopicDefinition>> ReadTopicsAsync()
     {
         var topics = (await admin.Topics.DescribeAllAsync(run.Token))
             .Where(static topic => !topic.IsInternal && !ClusterResources.IsReserved(topic.Name))
@@ -85,7 +85,7 @@ internal sealed class LiveResources(Invocation run, AdminClient admin)
             .Where(static each => each.Second is not null)
             .ToDictionary(
                 static each => each.First.Name,
-                each => new TopicResource(
+                each => new TopicDefinition(
                     each.First.Partitions.Count,
                     ReplicationFactorOf(each.First),
                     OverridesOf(each.Second!) // Deleted topics are filtered out above.
@@ -135,7 +135,7 @@ internal sealed class LiveResources(Invocation run, AdminClient admin)
     }
 
     /// <summary>Gives each user a variable of its own, even if two names differ only in case or punctuation.</summary>
-    private async Task<Dictionary<string, UserResource>> ReadUsersAsync()
+    private async Task<Dictionary<string, UserDefinition>> ReadUsersAsync()
     {
         var users = await admin.ListUsersAsync(run.Token).ToListAsync(run.Token);
         return (
@@ -148,7 +148,10 @@ internal sealed class LiveResources(Invocation run, AdminClient admin)
             let suffix = alike.Count() == 1
                 ? ""
                 : $"_{Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(user.Name)), 0, 4)}"
-            select (user.Name, new UserResource([.. user.Iterations.Keys.Order()], VariablePrefix + alike.Key + suffix))
+            select (
+                user.Name,
+                new UserDefinition([.. user.Iterations.Keys.Order()], VariablePrefix + alike.Key + suffix)
+            )
         ).ToDictionary();
     }
 

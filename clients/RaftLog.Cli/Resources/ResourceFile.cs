@@ -147,7 +147,7 @@ internal sealed class ResourceFile
                             ?? ""
             );
 
-    private TopicResource ReadTopic(ConfigNode node, string path)
+    private TopicDefinition ReadTopic(ConfigNode node, string path)
     {
         var fields = _errors.Fields(node, path, "partitions", "replicationFactor", "configs");
         return new(
@@ -164,7 +164,7 @@ internal sealed class ResourceFile
     private Dictionary<string, string> ReadGroup(ConfigNode node, string path) =>
         ReadConfigs(_errors.Fields(node, path, "configs").GetValueOrDefault("configs"), $"{path}.configs");
 
-    private UserResource ReadUser(ConfigNode node, string path)
+    private UserDefinition ReadUser(ConfigNode node, string path)
     {
         if (node.Children.Remove("password", out var password))
             _errors.Add(

@@ -4,14 +4,14 @@ namespace RaftLog.Cli.Resources;
 /// <param name="prunes">True to delete what the file lacks.</param>
 internal sealed class ResourcePlan(bool prunes)
 {
-    private readonly List<Change> _additions = [];
-    private readonly List<Change> _deletions = [];
+    private readonly List<PlannedChange> _additions = [];
+    private readonly List<PlannedChange> _deletions = [];
 
     /// <summary>The deletions come last, so that the command keeps the ACLs that it needs for the rest.</summary>
-    internal List<Change> Changes => [.. _additions, .. prunes ? _deletions : []];
+    internal List<PlannedChange> Changes => [.. _additions, .. prunes ? _deletions : []];
 
     /// <summary>The deletions that need <c>--prune</c>.</summary>
-    internal IReadOnlyList<Change> Withheld => prunes ? [] : _deletions;
+    internal IReadOnlyList<PlannedChange> Withheld => prunes ? [] : _deletions;
 
     internal bool Prunes => prunes;
 
@@ -79,7 +79,7 @@ internal sealed class ResourcePlan(bool prunes)
         // A topic that loses an override must not fall back to a default that is about to be deleted.
         changes.Insert(
             (kind, action) is (ResourceKind.BrokerDefaults, ResourceAction.Delete) ? 0 : changes.Count,
-            new Change($"{verb} {subject}", $"{action}d {subject}.", row, apply) { NeedsEarlier = true }
+            new PlannedChange($"{verb} {subject}", $"{action}d {subject}.", row, apply) { NeedsEarlier = true }
         );
     }
 }

@@ -63,18 +63,22 @@ internal sealed class SchemaConfig : Verb
             );
         run.Output.List("SchemaConfig", rows, "");
 
-        IEnumerable<Change> Changes(string route, Option<string?> option) =>
+        IEnumerable<PlannedChange> Changes(string route, Option<string?> option) =>
             from subject in subjects
             let name = option.Name.TrimStart('-')
             let value = run.Get(option)?.ToUpperInvariant().Replace('-', '_')
             where value is not null
             let what = $"the {name} of {(subject is null ? "the registry" : $"subject {subject}")} to {value}"
-            select new Change($"set {what}", $"Set {what}.", new Row { { "subject", subject }, { name, value } }, () =>
-                registry.SendAsync(
-                    HttpMethod.Put,
-                    Registry.SettingPath(route, subject),
-                    new JsonObject { [name] = value }
-                )
+            select new PlannedChange(
+                $"set {what}",
+                $"Set {what}.",
+                new Row { { "subject", subject }, { name, value } },
+                () =>
+                    registry.SendAsync(
+                        HttpMethod.Put,
+                        Registry.SettingPath(route, subject),
+                        new JsonObject { [name] = value }
+                    )
             );
     }
 }

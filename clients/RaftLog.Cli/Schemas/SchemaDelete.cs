@@ -43,7 +43,12 @@ internal sealed class SchemaDelete : Verb
         await run.ConfirmAndApplyAtAsync(
             registry.Url,
             "SchemaDelete",
-            new Change($"{(isPermanent ? "permanently " : "soft-")}delete {what}", $"Deleted {what}.", row, DeleteAsync)
+            new PlannedChange(
+                $"{(isPermanent ? "permanently " : "soft-")}delete {what}",
+                $"Deleted {what}.",
+                row,
+                DeleteAsync
+            )
         );
 
         async Task<List<int>> SelectAsync(bool withDeleted)

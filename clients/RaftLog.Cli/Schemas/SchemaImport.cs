@@ -86,7 +86,7 @@ internal sealed class SchemaImport : Verb
             $"{DisplayFormat.Count(versions, "version")} of {DisplayFormat.Count(subjects, "subject")} from {source.Url} to {target.Url}";
         await run.ApplyAsync(
             "SchemaImport",
-            new Change(
+            new PlannedChange(
                 $"import {what}",
                 $"Imported {what}.",
                 new Row { { "subjects", subjects }, { "versions", versions } },

@@ -29,7 +29,7 @@ internal abstract class TopicConfigChange : Verb
             confirmation != Confirmation.Never
                 ? $"change {what}, which may delete records permanently"
                 : $"change {what}";
-        var all = new Change(plan, $"Changed {what}.", row, () =>
+        var all = new PlannedChange(plan, $"Changed {what}.", row, () =>
             admin.AlterTopicConfigAsync(topic, changes, run.Token)
         );
         await run.ConfirmIfNeededAndApplyAsync("TopicConfigChange", all, confirmation);

@@ -68,7 +68,7 @@ internal sealed class TopicCreate : Verb
             ]
         );
 
-        static Change LeaveUnchanged(string name) =>
+        static PlannedChange LeaveUnchanged(string name) =>
             new(
                 $"leave topic {name} unchanged",
                 $"Topic {name} already exists.",
@@ -76,7 +76,7 @@ internal sealed class TopicCreate : Verb
                 static () => Task.CompletedTask
             );
 
-        Change Create(string name)
+        PlannedChange Create(string name)
         {
             var topic = new NewTopic(name)
             {
@@ -87,7 +87,7 @@ internal sealed class TopicCreate : Verb
             var what = topic.Partitions is { } count
                 ? $"topic {name} with {DisplayFormat.Count(count, "partition")}"
                 : $"topic {name}";
-            return new Change(
+            return new PlannedChange(
                 $"create {what}",
                 $"Created {what}.",
                 new Row { { "name", name }, { "existed", false } },

@@ -24,13 +24,13 @@ internal sealed class TopicDelete : Verb
         var sizes = await ReplicaSizes.ReadAsync(run, client.Admin, topics);
         await run.ConfirmAndApplyAsync("TopicDelete", await Task.WhenAll(topics.Select(PlanAsync)));
 
-        async Task<Change> PlanAsync(TopicDescription topic)
+        async Task<PlannedChange> PlanAsync(TopicDescription topic)
         {
             var (records, bytes) = ((await TopicOffsets.ReadAsync(run, client, topic)).Records, sizes.Of(topic));
             var content =
                 (records is { } count ? DisplayFormat.Count(count, "record") : "all records")
                 + (bytes is { } size ? $" ({DisplayFormat.Bytes(size)})" : "");
-            return new Change(
+            return new PlannedChange(
                 $"delete topic {topic.Name} with {content} in {DisplayFormat.Count(topic.Partitions.Count, "partition")}",
                 $"Deleted topic {topic.Name}.",
                 new Row

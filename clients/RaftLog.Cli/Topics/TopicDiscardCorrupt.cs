@@ -82,7 +82,7 @@ internal sealed class TopicDiscardCorrupt : Verb
         await run.ConfirmAndApplyAtAsync(
             url.ToString(),
             Kind,
-            new Change($"permanently discard {what}", $"Discarded {what}.", row, () =>
+            new PlannedChange($"permanently discard {what}", $"Discarded {what}.", row, () =>
                 DiscardAsync(run, url, path, new(topic, index), discard)
             )
         );

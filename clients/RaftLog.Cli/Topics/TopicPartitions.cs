@@ -31,7 +31,7 @@ internal sealed class TopicPartitions : Verb
             );
         await run.ConfirmAndApplyAsync(
             "TopicPartitionsChange",
-            new Change(
+            new PlannedChange(
                 $"permanently increase topic {topic} from {before} to {total} partitions, which changes the partition of new records for most keys",
                 $"Topic {topic} now has {total} partitions.",
                 new Row

@@ -54,11 +54,14 @@ internal sealed class TopicTrim : Verb
             { "records", records },
             { "partitions", Cell.Table(rows) },
         };
-        await run.ConfirmAndApplyAsync("TopicTrim", new Change($"delete {what}", $"Deleted {what}.", row, async () =>
+        await run.ConfirmAndApplyAsync(
+            "TopicTrim",
+            new PlannedChange($"delete {what}", $"Deleted {what}.", row, async () =>
             {
                 await PreviewedTopic.RequireSameAsync(run, admin, previewed);
                 await admin.DeleteRecordsAsync(topic, Position.AtOffsets(offsets), run.Token);
-            }));
+            })
+        );
         if (
             !run.IsDryRun
             && run.Output.IsHumanReadable

@@ -52,9 +52,9 @@ internal sealed class TxnAbort : Verb
             await run.ConfirmAndApplyAsync(Kind, changes);
     }
 
-    private static async Task<List<Change>> FenceAsync(AdminClient admin, string[] ids, CancellationToken ct)
+    private static async Task<List<PlannedChange>> FenceAsync(AdminClient admin, string[] ids, CancellationToken ct)
     {
-        var changes = new List<Change>();
+        var changes = new List<PlannedChange>();
         foreach (var id in ids.Distinct())
         {
             var transaction = await admin.DescribeTransactionAsync(id, ct);
@@ -72,7 +72,7 @@ internal sealed class TxnAbort : Verb
             }
 
             changes.Add(
-                new Change(
+                new PlannedChange(
                     $"abort the transaction of {id}, and fence its producer",
                     $"Fenced the producer of {id}, which aborts its transaction.",
                     TxnDescribe.RowOf(transaction),
@@ -84,7 +84,7 @@ internal sealed class TxnAbort : Verb
         return changes;
     }
 
-    private static async Task<List<Change>> AbortHangingAsync(
+    private static async Task<List<PlannedChange>> AbortHangingAsync(
         AdminClient admin,
         string topic,
         TimeSpan? idleThreshold,
@@ -98,14 +98,14 @@ internal sealed class TxnAbort : Verb
             await RequireCoordinatorsAsync(admin, ct);
         return hanging.ConvertAll(Abort);
 
-        Change Abort(OpenTransaction open)
+        PlannedChange Abort(OpenTransaction open)
         {
             var what =
                 $"the transaction of producer {open.Producer.ProducerId} in {open.Partition} from offset {open.Producer.TransactionStartOffset}";
             var caveat = open.CoordinatorState is null
                 ? ", which belongs to no transactional id that you are authorized to describe"
                 : "";
-            return new Change($"abort {what}{caveat}", $"Aborted {what}.", open.ToRow(), () =>
+            return new PlannedChange($"abort {what}{caveat}", $"Aborted {what}.", open.ToRow(), () =>
                 admin.AbortTransactionAsync(open.Partition, open.Producer, ct)
             );
         }

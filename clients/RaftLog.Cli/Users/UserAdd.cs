@@ -37,7 +37,7 @@ internal sealed class UserAdd : Verb
                 $"To change the password: raftlog user passwd {Phrases.ShellArgument(name)}"
             );
         var row = new Row { { "name", name }, { "mechanisms", UserCredentials.MechanismsOf(Mechanisms) } };
-        await run.ApplyAsync("UserAdd", new Change($"add user {name}", $"Added user {name}.", row, async () =>
+        await run.ApplyAsync("UserAdd", new PlannedChange($"add user {name}", $"Added user {name}.", row, async () =>
             {
                 var password = await UserCredentials.ReadPasswordAsync(run, _passwordFile, name);
                 foreach (var mechanism in Mechanisms)

@@ -31,7 +31,7 @@ internal sealed class UserPasswd : Verb
         };
         await run.ApplyAsync(
             "UserPasswd",
-            new Change(
+            new PlannedChange(
                 $"change the password of user {user.Name}",
                 $"Changed the password of user {user.Name}.",
                 row,

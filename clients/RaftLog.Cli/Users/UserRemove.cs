@@ -21,7 +21,7 @@ internal sealed class UserRemove : Verb
         var currentMechanism = (await run.Connection.ClientOptionsAsync()).Sasl?.Mechanism;
         await run.ConfirmAndApplyAsync(
             "UserRemove",
-            new Change(
+            new PlannedChange(
                 $"remove user {user.Name}, who will no longer be able to authenticate",
                 run.WithConnectionFlags(
                     $"Removed user {user.Name}. The user's ACLs remain and would apply to a new user with that name. To remove them: raftlog acl remove --user {Phrases.ShellArgument(user.Name)}"

@@ -8,7 +8,7 @@ namespace RaftLog.PeerProtocol.Connections;
 /// <param name="frames">Splits the bytes into frames.</param>
 /// <param name="liveness">Notified of each read.</param>
 /// <param name="counters">Counts the bytes.</param>
-internal sealed class FrameLoop(PeerInput input, FrameReceiver frames, Liveness liveness, PeerCounters counters)
+internal sealed class FrameLoop(PeerInput input, PeerFrameReceiver frames, Liveness liveness, PeerCounters counters)
 {
     /// <summary>
     /// Responses, including pongs, are sent after this many bytes of a backlog. Any frame without a payload buffer

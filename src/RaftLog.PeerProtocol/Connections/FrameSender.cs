@@ -113,7 +113,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
             else
             {
                 var control = Control();
-                FrameEncoder.OpenMessages(control, FrameType.Messages);
+                PeerFrameEncoder.OpenMessages(control, FrameType.Messages);
                 RaftMessageCodec.Write(control, group, message);
                 control.Count++;
                 CountControlMessage();
@@ -216,7 +216,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         {
             if (_isClosed || ControlBytes >= _limits.ControlBytesMax)
                 return Reject();
-            FrameEncoder.WriteQuiesce(Control(), step, point);
+            PeerFrameEncoder.WriteQuiesce(Control(), step, point);
             CountControlMessage();
             isFirst = BeginWriting();
         }
@@ -227,9 +227,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     }
 
     /// <summary>Sends a ping, to which the peer responds with a <see cref="FrameType.Pong"/>.</summary>
-    internal void SendPing(ulong number) => SendControl(FrameEncoder.WritePing, number);
+    internal void SendPing(ulong number) => SendControl(PeerFrameEncoder.WritePing, number);
 
-    internal void SendPong(ulong number) => SendControl(FrameEncoder.WritePong, number);
+    internal void SendPong(ulong number) => SendControl(PeerFrameEncoder.WritePong, number);
 
     internal void SendGoAway()
     {
@@ -238,7 +238,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         {
             if (_isClosed)
                 return;
-            FrameEncoder.WriteGoAway(Control());
+            PeerFrameEncoder.WriteGoAway(Control());
             isFirst = BeginWriting();
         }
 
@@ -289,9 +289,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
             // A call gets a separate frame, in order with the other queued data.
             var data = _openData ??= _buffers.Rent();
             if (isResponse)
-                FrameEncoder.WriteCallResponse(data, id, failed, bytes);
+                PeerFrameEncoder.WriteCallResponse(data, id, failed, bytes);
             else
-                FrameEncoder.WriteCallRequest(data, id, kind, bytes);
+                PeerFrameEncoder.WriteCallRequest(data, id, kind, bytes);
             Queued(data);
             isFirst = BeginWriting();
         }
@@ -319,13 +319,13 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private void CountControlMessage()
     {
         if (++_controlMessages % ControlMessagesPerPing == 0)
-            FrameEncoder.WritePing(Control(), KeepAliveNumber);
+            PeerFrameEncoder.WritePing(Control(), KeepAliveNumber);
     }
 
     private FrameBuffer Data(FrameType type)
     {
         _openData ??= _buffers.Rent();
-        FrameEncoder.OpenMessages(_openData, type);
+        PeerFrameEncoder.OpenMessages(_openData, type);
         return _openData;
     }
 
@@ -334,7 +334,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
         _wasHalfFull |= DataBytes > _limits.DataBytesMax / 2;
         if (data.Length < FrameBytesTarget)
             return;
-        FrameEncoder.CloseOpen(data);
+        PeerFrameEncoder.CloseOpen(data);
         _data.Enqueue(data);
         _queuedBytes += data.Length;
         _openData = null;
@@ -432,9 +432,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private void TakeControl()
     {
         var control = Control();
-        FrameEncoder.CloseOpen(control);
+        PeerFrameEncoder.CloseOpen(control);
         if (_heartbeat is { } heartbeat)
-            FrameEncoder.WriteNodeHeartbeat(control, heartbeat);
+            PeerFrameEncoder.WriteNodeHeartbeat(control, heartbeat);
         _heartbeat = null;
         _buffersInWrite.Add(control);
         _control = null;
@@ -454,7 +454,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
 
         if (bytes < FrameBytesTarget && _openData is not null)
         {
-            FrameEncoder.CloseOpen(_openData);
+            PeerFrameEncoder.CloseOpen(_openData);
             _buffersInWrite.Add(_openData);
             _openData = null;
         }

@@ -63,7 +63,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         {
             var options = _context.Options;
             var decoder = new FrameDecoder(Peer.Node, options.SelfId, options.Payloads);
-            var frames = new FrameReceiver(decoder, this, options.FrameBytesMax, options.Payloads);
+            var frames = new PeerFrameReceiver(decoder, this, options.FrameBytesMax, options.Payloads);
             await new FrameLoop(_input, frames, _liveness, _counters).RunAsync();
         }
         catch (PeerProtocolException violation)

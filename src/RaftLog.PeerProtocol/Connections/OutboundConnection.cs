@@ -87,7 +87,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         {
             var options = _context.Options;
             var decoder = new FrameDecoder(Handshake.Peer.Node, options.SelfId, options.Payloads);
-            var frames = new FrameReceiver(decoder, this, options.FrameBytesMax, options.Payloads);
+            var frames = new PeerFrameReceiver(decoder, this, options.FrameBytesMax, options.Payloads);
             await new FrameLoop(new PeerInput(_input, _stream), frames, _liveness, _counters).RunAsync();
         }
         catch (PeerProtocolException violation)

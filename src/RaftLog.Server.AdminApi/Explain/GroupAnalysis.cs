@@ -60,9 +60,12 @@ internal sealed class GroupAnalysis
         var rates =
             $"In {Duration(Snapshot.Duration)} it committed {Number(read)} records/s, while producers wrote {Number(written)} records/s.";
         var behind = Positions.Count(static each =>
-            each.Progress is not (Progress.CaughtUp or Progress.Unknown or Progress.NeverCommitted)
+            each.Progress
+                is not (ConsumerProgress.CaughtUp or ConsumerProgress.Unknown or ConsumerProgress.NeverCommitted)
         );
-        var unknown = Positions.Count(static each => each.Progress is Progress.Unknown or Progress.NeverCommitted)
+        var unknown = Positions.Count(static each =>
+            each.Progress is ConsumerProgress.Unknown or ConsumerProgress.NeverCommitted
+        )
             is > 0
                 and var count
             ? $" The lag is unknown in {Count(count, "partition")}."

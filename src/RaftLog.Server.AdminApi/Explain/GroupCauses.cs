@@ -31,17 +31,17 @@ internal static class GroupCauses
                 cause is { Severity: Severity.Error, Code: not ProblemCodes.DiskFull }
             ),
             // Partition is not null when the progress is Leaderless or Unreadable.
-            .. MostLagging(by[Progress.Leaderless])
-                .Concat(MostLagging(by[Progress.Unreadable]))
+            .. MostLagging(by[ConsumerProgress.Leaderless])
+                .Concat(MostLagging(by[ConsumerProgress.Unreadable]))
                 .SelectMany(static each => PartitionCauses.Of(each.Partition!)),
-            .. MostLagging(by[Progress.Unreadable]).Select(each => Unreadable(group, each)),
+            .. MostLagging(by[ConsumerProgress.Unreadable]).Select(each => Unreadable(group, each)),
             // Partition is not null when the progress is Blocked.
-            .. MostLagging(by[Progress.Blocked])
+            .. MostLagging(by[ConsumerProgress.Blocked])
                 .Select(static each => TransactionCause.Of(each.Partition!))
                 .OfType<Cause>(),
             .. MemberCauses.Of(group),
             .. Unconsumed(group),
-            .. OffsetsOutOfRange([.. by[Progress.OffsetOutOfRange]]),
+            .. OffsetsOutOfRange([.. by[ConsumerProgress.OffsetOutOfRange]]),
             .. BrokerCauses.Of(group.Snapshot, leaders),
         ];
     }
@@ -104,7 +104,7 @@ internal static class GroupCauses
     private static IEnumerable<Cause> Unconsumed(GroupAnalysis group)
     {
         var waiting = group.Positions.FindAll(each =>
-            each.Progress is Progress.Stalled or Progress.OffsetOutOfRange
+            each.Progress is ConsumerProgress.Stalled or ConsumerProgress.OffsetOutOfRange
             && (each.Member is null || group.IsRebalancing)
         );
         if (waiting.Count == 0)

@@ -60,39 +60,39 @@ internal sealed record GroupPartitionProgress(
     /// Classifies the progress. Commits are periodic, so rates are unreliable. Instead, a group keeps up if, by the
     /// second sample, it has committed past every record that existed at the first sample.
     /// </summary>
-    internal Progress Progress
+    internal ConsumerProgress Progress
     {
         get
         {
             if (Partition is { Leader: null })
-                return Progress.Leaderless;
+                return ConsumerProgress.Leaderless;
             if (
                 Partition?.LeaderReplica is not { Led: { } led, Figures: var figures }
                 || Before.EndOffset?.Value is not { } end
             )
-                return Progress.Unknown;
+                return ConsumerProgress.Unknown;
             if (After.CommittedOffset?.Value is not { } committed)
-                return end > figures.Start ? Progress.NeverCommitted : Progress.CaughtUp;
+                return end > figures.Start ? ConsumerProgress.NeverCommitted : ConsumerProgress.CaughtUp;
             if (committed < figures.Start)
-                return Progress.OffsetOutOfRange;
+                return ConsumerProgress.OffsetOutOfRange;
             var hasMoved = committed != Before.CommittedOffset?.Value;
 
             // A group that has committed past the last stable offset must be using read_uncommitted. The last offset
             // may be a transaction marker, which consumers never receive.
             if (committed > figures.Stable)
-                return committed + 1 >= end ? Progress.CaughtUp
-                    : hasMoved ? Progress.Lagging
-                    : Progress.Stalled;
+                return committed + 1 >= end ? ConsumerProgress.CaughtUp
+                    : hasMoved ? ConsumerProgress.Lagging
+                    : ConsumerProgress.Stalled;
             var hasNothing = hasMoved
                 ? committed + 1 >= Math.Min(end, figures.Stable)
                 : committed >= figures.Stable || led.Unread is { Offset: null } || NextOffset >= end;
             if (hasNothing)
                 return led.Transaction is not null && committed < figures.HighWatermark
-                    ? Progress.Blocked
-                    : Progress.CaughtUp;
+                    ? ConsumerProgress.Blocked
+                    : ConsumerProgress.CaughtUp;
             if (hasMoved)
-                return Progress.Lagging;
-            return led.Unread is { IsUnreadable: true } ? Progress.Unreadable : Progress.Stalled;
+                return ConsumerProgress.Lagging;
+            return led.Unread is { IsUnreadable: true } ? ConsumerProgress.Unreadable : ConsumerProgress.Stalled;
         }
     }
 
@@ -101,7 +101,7 @@ internal sealed record GroupPartitionProgress(
 }
 
 /// <summary>A consumer group's progress state in a partition.</summary>
-internal enum Progress
+internal enum ConsumerProgress
 {
     Unknown,
     CaughtUp,

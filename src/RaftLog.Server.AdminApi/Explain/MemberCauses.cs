@@ -36,7 +36,7 @@ internal static class MemberCauses
         )
         {
             var behind = own.FindAll(static each =>
-                each.Progress is Progress.Lagging or Progress.Stalled or Progress.NeverCommitted
+                each.Progress is ConsumerProgress.Lagging or ConsumerProgress.Stalled or ConsumerProgress.NeverCommitted
             );
             var poisoned = behind.Select(each => Retried(group, each)).OfType<Cause>().ToList();
             if (behind.Count == 0)
@@ -47,14 +47,14 @@ internal static class MemberCauses
                 causes.Add(quota.ToCause(group.Snapshot, isClientKnown: true));
             else if (poisoned.Count > 0)
                 causes.AddRange(poisoned);
-            else if (behind.Exists(static each => each.Progress == Progress.Lagging))
+            else if (behind.Exists(static each => each.Progress == ConsumerProgress.Lagging))
                 slow.Add(own);
             else if (own[0].Member is not null && !group.IsRebalancing)
                 causes.Add(NotCommitting(group, own, behind));
         }
 
         caughtUp.RemoveAll(static own =>
-            own[0].Member is null || !own.Exists(static each => each.Progress == Progress.CaughtUp)
+            own[0].Member is null || !own.Exists(static each => each.Progress == ConsumerProgress.CaughtUp)
         );
         if (caughtUp.Count > 0)
             causes.AddRange(slow.Select(own => Lagging(group, own, caughtUp)));
@@ -93,7 +93,7 @@ internal static class MemberCauses
                 && each.RepeatedOffset <= position.NextOffset
             )
             .MaxBy(static each => each.Times);
-        if (position.Progress != Progress.Stalled || reader is null)
+        if (position.Progress != ConsumerProgress.Stalled || reader is null)
             return null;
         var consumer = reader.Client == position.Client ? Capitalize(ConsumerName(position)) : "A consumer";
         return Poison(
@@ -134,7 +134,7 @@ internal static class MemberCauses
     )
     {
         var (consumer, during) = (Capitalize(ConsumerName(own[0])), Duration(group.Snapshot.Duration));
-        var stalled = behind.FindAll(static each => each.Progress == Progress.Stalled);
+        var stalled = behind.FindAll(static each => each.Progress == ConsumerProgress.Stalled);
         if (stalled.Count == 0)
         {
             var isRetrying = behind.Exists(static each => each.Fetches?.Times >= RetriesMin);
@@ -149,7 +149,7 @@ internal static class MemberCauses
             );
         }
 
-        var others = own.FindAll(static each => each is { Progress: Progress.CaughtUp, ConsumeRate: > 0 });
+        var others = own.FindAll(static each => each is { Progress: ConsumerProgress.CaughtUp, ConsumeRate: > 0 });
         if (stalled is [var only] && others.Count > 0)
         {
             return Poison(
@@ -213,7 +213,7 @@ internal static class MemberCauses
         return new Cause(
             Severity.Warning,
             "laggingMember",
-            $"{Capitalize(ConsumerName(own[0]))} is behind in {Names(own.Where(static each => each.Progress != Progress.CaughtUp))}, while {Count(caughtUp.Count, "other keeps", "others keep")} up.",
+            $"{Capitalize(ConsumerName(own[0]))} is behind in {Names(own.Where(static each => each.Progress != ConsumerProgress.CaughtUp))}, while {Count(caughtUp.Count, "other keeps", "others keep")} up.",
             [
                 $"The member's lag is {RecordCount(lag)}.",
                 DescribeCatchUp(read, written, lag),

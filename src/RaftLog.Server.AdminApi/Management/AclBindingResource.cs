@@ -89,14 +89,14 @@ internal static class AclBindingResource
         }
 
         var change = new CreateAclsRequest { Creations = [.. batch.Acls.Select(CreationOf)] };
-        var response = await Changes.SendToControllerAsync<CreateAclsResponse>(
+        var response = await ManagementSteps.SendToControllerAsync<CreateAclsResponse>(
             request,
             change,
             version: 3,
             AuditedResourceOf(batch)
         );
         var failed = response.Results.Find(static row => row.ErrorCode != ErrorCode.None);
-        return Changes.ReceiptOf(
+        return ManagementSteps.ReceiptOf(
             failed?.ErrorCode ?? ErrorCode.None,
             "The ACLs cannot be created",
             failed?.ErrorMessage
@@ -107,14 +107,14 @@ internal static class AclBindingResource
     {
         AuthorizeAndValidate(request, ApiKey.DeleteAcls, batch);
         var change = new DeleteAclsRequest { Filters = [.. batch.Acls.Select(FilterOf)] };
-        var response = await Changes.SendToControllerAsync<DeleteAclsResponse>(
+        var response = await ManagementSteps.SendToControllerAsync<DeleteAclsResponse>(
             request,
             change,
             version: 3,
             AuditedResourceOf(batch)
         );
         var failed = response.FilterResults.Find(static row => row.ErrorCode != ErrorCode.None);
-        var receipt = Changes.ReceiptOf(
+        var receipt = ManagementSteps.ReceiptOf(
             failed?.ErrorCode ?? ErrorCode.None,
             "The ACLs cannot be deleted",
             failed?.ErrorMessage
@@ -135,7 +135,7 @@ internal static class AclBindingResource
         request.Caller.RequireOnCluster(api, AclOperation.Alter);
         if (batch.Acls.Count is 0 or > AclsPerRequestMax)
             throw ApiException.Invalid($"The request has {batch.Acls.Count} ACLs. Send from 1 to {AclsPerRequestMax}.");
-        Changes.RejectNulls(batch.Acls, "acls");
+        ManagementSteps.RejectNulls(batch.Acls, "acls");
         if (request.Services.Security.Authorizer == AuthorizerKind.None)
             throw ApiException.Conflict(
                 ErrorCode.SecurityDisabled,

@@ -30,7 +30,7 @@ internal static class GroupChanges
             version: 2
         );
         var error = response.Results[0].ErrorCode;
-        return Changes.ReceiptOf(error, $"Group '{request.Name}' cannot be deleted", MessageOf(error));
+        return ManagementSteps.ReceiptOf(error, $"Group '{request.Name}' cannot be deleted", MessageOf(error));
     }
 
     private static async Task<ChangeReceipt> DeleteOffsetsAsync(ApiRequest request)
@@ -40,7 +40,11 @@ internal static class GroupChanges
         var error = await ShareGroupQueries.DescribeAsync(request, DescribedGroup.CoordinatorOf(request)) is null
             ? await DeleteCommittedOffsetsAsync(request, topic)
             : await DeleteShareOffsetsAsync(request, topic);
-        return Changes.ReceiptOf(error, $"The offsets of group '{request.Name}' cannot be deleted", MessageOf(error));
+        return ManagementSteps.ReceiptOf(
+            error,
+            $"The offsets of group '{request.Name}' cannot be deleted",
+            MessageOf(error)
+        );
     }
 
     private static async Task<ErrorCode> DeleteCommittedOffsetsAsync(ApiRequest request, TopicImage topic)

@@ -54,8 +54,8 @@ internal static class QuotaResource
     private static async Task<ChangeReceipt> AlterAsync(ApiRequest request, QuotaUpdate update)
     {
         request.Caller.RequireOnCluster(ApiKey.AlterClientQuotas, AclOperation.AlterConfigs);
-        Changes.RejectNulls(update.Entity, "entity");
-        Changes.Validate(update.Set, update.Delete);
+        ManagementSteps.RejectNulls(update.Entity, "entity");
+        ManagementSteps.Validate(update.Set, update.Delete);
         var entry = new AlterClientQuotasRequest.EntryData();
         foreach (var (type, name) in update.Entity)
         {
@@ -68,13 +68,18 @@ internal static class QuotaResource
             entry.Ops.Add(new() { Key = key, Value = value });
         foreach (var key in update.Delete ?? [])
             entry.Ops.Add(new() { Key = key, Remove = true });
-        var response = await Changes.SendToControllerAsync<AlterClientQuotasResponse>(
+        var response = await ManagementSteps.SendToControllerAsync<AlterClientQuotasResponse>(
             request,
             new AlterClientQuotasRequest { Entries = [entry], ValidateOnly = update.DryRun },
             version: 1,
             string.Join(", ", update.Entity.Select(static part => $"{part.Type} {part.Name ?? "(default)"}"))
         );
         var result = response.Entries[0];
-        return Changes.ReceiptOf(result.ErrorCode, "The quotas cannot be changed", result.ErrorMessage, update.DryRun);
+        return ManagementSteps.ReceiptOf(
+            result.ErrorCode,
+            "The quotas cannot be changed",
+            result.ErrorMessage,
+            update.DryRun
+        );
     }
 }

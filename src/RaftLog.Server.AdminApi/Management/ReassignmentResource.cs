@@ -120,7 +120,7 @@ internal static class ReassignmentResource
                 },
             ],
         };
-        var response = await Changes.SendToControllerAsync<AlterPartitionReassignmentsResponse>(
+        var response = await ManagementSteps.SendToControllerAsync<AlterPartitionReassignmentsResponse>(
             request,
             change,
             version: 1,
@@ -131,6 +131,6 @@ internal static class ReassignmentResource
             : (response.ErrorCode, response.ErrorMessage);
         if (error == ErrorCode.InvalidReplicationFactor)
             message += ". Keep the number of replicas, or allow a replication factor change.";
-        return Changes.ReceiptOf(error, failure, message);
+        return ManagementSteps.ReceiptOf(error, failure, message);
     }
 }

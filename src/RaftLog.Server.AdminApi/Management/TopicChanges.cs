@@ -53,7 +53,7 @@ internal static class TopicChanges
     private static async Task<ChangeReceipt> AlterConfigsAsync(ApiRequest request, ConfigUpdate update)
     {
         var topic = request.Topic(request.Name, ApiKey.IncrementalAlterConfigs, AclOperation.AlterConfigs);
-        Changes.Validate(update.Set, update.Delete);
+        ManagementSteps.Validate(update.Set, update.Delete);
         var resource = new IncrementalAlterConfigsRequest.AlterConfigsResource
         {
             ResourceType = (sbyte)ConfigResourceType.Topic,
@@ -71,14 +71,19 @@ internal static class TopicChanges
         foreach (var name in update.Delete ?? [])
             resource.Configs.Add(new() { Name = name, ConfigOperation = DeleteOperation });
         var change = new IncrementalAlterConfigsRequest { Resources = [resource], ValidateOnly = update.DryRun };
-        var response = await Changes.SendToControllerAsync<IncrementalAlterConfigsResponse>(
+        var response = await ManagementSteps.SendToControllerAsync<IncrementalAlterConfigsResponse>(
             request,
             change,
             version: 1,
             $"topic {topic.Name}"
         );
         var result = response.Responses[0];
-        return Changes.ReceiptOf(result.ErrorCode, "The configs cannot be changed", result.ErrorMessage, update.DryRun);
+        return ManagementSteps.ReceiptOf(
+            result.ErrorCode,
+            "The configs cannot be changed",
+            result.ErrorMessage,
+            update.DryRun
+        );
     }
 
     private static async Task<ChangeReceipt> AddPartitionsAsync(ApiRequest request, PartitionIncrease increase)
@@ -98,14 +103,19 @@ internal static class TopicChanges
             TimeoutMs = ClientCalls.ChangeTimeoutMs,
             ValidateOnly = increase.DryRun,
         };
-        var response = await Changes.SendToControllerAsync<CreatePartitionsResponse>(
+        var response = await ManagementSteps.SendToControllerAsync<CreatePartitionsResponse>(
             request,
             change,
             version: 3,
             $"topic {topic.Name}"
         );
         var result = response.Results[0];
-        return Changes.ReceiptOf(result.ErrorCode, "Partitions cannot be added", result.ErrorMessage, increase.DryRun);
+        return ManagementSteps.ReceiptOf(
+            result.ErrorCode,
+            "Partitions cannot be added",
+            result.ErrorMessage,
+            increase.DryRun
+        );
     }
 
     private static async Task<ChangeReceipt> DeleteAsync(ApiRequest request)
@@ -120,14 +130,14 @@ internal static class TopicChanges
             Topics = [new() { Name = null, TopicId = topic.Id }],
             TimeoutMs = ClientCalls.ChangeTimeoutMs,
         };
-        var response = await Changes.SendToControllerAsync<DeleteTopicsResponse>(
+        var response = await ManagementSteps.SendToControllerAsync<DeleteTopicsResponse>(
             request,
             change,
             version: 6,
             $"topic {topic.Name}"
         );
         var result = response.Responses[0];
-        return Changes.ReceiptOf(result.ErrorCode, "The topic cannot be deleted", result.ErrorMessage);
+        return ManagementSteps.ReceiptOf(result.ErrorCode, "The topic cannot be deleted", result.ErrorMessage);
     }
 
     /// <exception cref="ApiException">The caller expects another topic with the same name.</exception>

@@ -62,7 +62,7 @@ internal static class TopicTrimmer
 
     private static List<int> SelectPartitions(RecordDeletion trim, TopicImage topic)
     {
-        Changes.RejectNulls(trim.Plan, "plan");
+        ManagementSteps.RejectNulls(trim.Plan, "plan");
         if (
             (trim.Before is TrimTarget.Plan) != (trim.Plan is not null)
             || trim is { Plan: not null, Partitions: not null }

@@ -109,7 +109,7 @@ internal static class TransactionResource
                 $"The transaction of '{id}' is still completing",
                 "its markers are written when all its partitions accept writes. Check its state in the list."
             )
-            : Changes.ReceiptOf(response.ErrorCode, failure, message: null);
+            : ManagementSteps.ReceiptOf(response.ErrorCode, failure, message: null);
     }
 
     private static NodeId CoordinatorOf(ApiRequest request, TopicImage topic, PartitionImage partition) =>

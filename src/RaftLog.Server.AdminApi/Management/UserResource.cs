@@ -137,12 +137,12 @@ internal static class UserResource
         string failure
     )
     {
-        var response = await Changes.SendToControllerAsync<AlterUserScramCredentialsResponse>(
+        var response = await ManagementSteps.SendToControllerAsync<AlterUserScramCredentialsResponse>(
             request,
             change,
             version: 0,
             $"user {user}"
         );
-        return Changes.ReceiptOf(response.Results[0].ErrorCode, failure, response.Results[0].ErrorMessage);
+        return ManagementSteps.ReceiptOf(response.Results[0].ErrorCode, failure, response.Results[0].ErrorMessage);
     }
 }

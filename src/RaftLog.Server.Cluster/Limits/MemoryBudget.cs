@@ -90,7 +90,7 @@ internal readonly record struct MemoryBudget(long? Bytes, bool UsesTls = false)
     /// <summary>The resident memory of a broker without data: code, stacks and GC generation 0.</summary>
     private static long RuntimeBytes => (RuntimeFeature.IsDynamicCodeCompiled ? 128 : 64) * MiB;
 
-    internal ConnectionOptions Apply(ConnectionOptions options) =>
+    internal ConnectionLimits Apply(ConnectionLimits options) =>
         options with
         {
             RequestBytesMax = Math.Min(options.RequestBytesMax, RequestBytes),

@@ -15,7 +15,7 @@ internal sealed class ConnectionRegistry : IDisposable
 
     private readonly Lock _lock = new();
     private readonly HashSet<ClientConnection> _connections = [];
-    private readonly ConnectionOptions _options;
+    private readonly ConnectionLimits _options;
     private readonly Func<bool> _isMemoryExhausted;
     private readonly ILogger _logger;
     private readonly ITimer _timer;
@@ -24,7 +24,7 @@ internal sealed class ConnectionRegistry : IDisposable
     private bool _isDraining;
 
     internal ConnectionRegistry(
-        ConnectionOptions options,
+        ConnectionLimits options,
         Func<bool> isMemoryExhausted,
         TimeProvider time,
         ILogger logger

@@ -15,7 +15,7 @@ internal sealed class ConnectionServices
     private long _unsentBytes;
 
     internal ConnectionServices(
-        ConnectionOptions options,
+        ConnectionLimits options,
         ApiTable apis,
         IRequestMetrics metrics,
         PayloadPool payloads,
@@ -38,7 +38,7 @@ internal sealed class ConnectionServices
         Connections = new ConnectionRegistry(options, () => MemoryPressure == MemoryPressure.Exhausted, time, logger);
     }
 
-    internal ConnectionOptions Options { get; }
+    internal ConnectionLimits Options { get; }
 
     internal ApiTable Apis { get; }
 

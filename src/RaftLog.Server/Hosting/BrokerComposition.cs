@@ -451,9 +451,9 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             );
     }
 
-    private static ConnectionOptions OptionsOf(NetworkOptions network, ResourceLimits limits) =>
+    private static ConnectionLimits OptionsOf(NetworkOptions network, ResourceLimits limits) =>
         limits.Memory.Apply(
-            new ConnectionOptions
+            new ConnectionLimits
             {
                 RequestBytesMax = network.RequestBytesMax,
                 RequestMemoryBytesMax = network.RequestMemoryMax,

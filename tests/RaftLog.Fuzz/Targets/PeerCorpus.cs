@@ -21,7 +21,7 @@ internal static class PeerCorpus
         {
             case FrameType.Messages:
             case FrameType.Appends:
-                FrameEncoder.OpenMessages(buffer, type);
+                PeerFrameEncoder.OpenMessages(buffer, type);
                 for (var count = random.Between(1, 4); count > 0; count--)
                     WriteMessage(buffer, type, random, pool);
                 buffer.Close();
@@ -33,32 +33,32 @@ internal static class PeerCorpus
                 new BeatCodec().Write(buffer, rows);
                 break;
             case FrameType.NodeHeartbeat:
-                FrameEncoder.WriteNodeHeartbeat(
+                PeerFrameEncoder.WriteNodeHeartbeat(
                     buffer,
                     new NodeHeartbeat(new QuiesceDigest(random.Next(100), random.NextUInt64()))
                 );
                 break;
             case FrameType.Quiesce:
-                FrameEncoder.WriteQuiesce(
+                PeerFrameEncoder.WriteQuiesce(
                     buffer,
                     QuiesceStep.Offer,
                     new QuiescePoint(Group(random), new Term(random.Next(9)), new LogIndex(random.Next(999)))
                 );
                 break;
             case FrameType.Ping:
-                FrameEncoder.WritePing(buffer, random.NextUInt64());
+                PeerFrameEncoder.WritePing(buffer, random.NextUInt64());
                 break;
             case FrameType.Pong:
-                FrameEncoder.WritePong(buffer, random.NextUInt64());
+                PeerFrameEncoder.WritePong(buffer, random.NextUInt64());
                 break;
             case FrameType.CallRequest:
-                FrameEncoder.WriteCallRequest(buffer, random.NextUInt64(), 3, Bytes(random, pool));
+                PeerFrameEncoder.WriteCallRequest(buffer, random.NextUInt64(), 3, Bytes(random, pool));
                 break;
             case FrameType.CallResponse:
-                FrameEncoder.WriteCallResponse(buffer, random.NextUInt64(), random.OneIn(2), Bytes(random, pool));
+                PeerFrameEncoder.WriteCallResponse(buffer, random.NextUInt64(), random.OneIn(2), Bytes(random, pool));
                 break;
             default:
-                FrameEncoder.WriteGoAway(buffer);
+                PeerFrameEncoder.WriteGoAway(buffer);
                 break;
         }
 

@@ -165,12 +165,12 @@ internal sealed class PeerTarget : FuzzTarget
             var buffer = new FrameBuffer(MemoryPool<byte>.Shared);
             foreach (var (group, message) in messages)
             {
-                FrameEncoder.OpenMessages(buffer, FrameType.Messages);
+                PeerFrameEncoder.OpenMessages(buffer, FrameType.Messages);
                 RaftMessageCodec.Write(buffer, group, message);
                 buffer.Count++;
             }
 
-            FrameEncoder.CloseOpen(buffer);
+            PeerFrameEncoder.CloseOpen(buffer);
             var frames = new ReadOnlySequence<byte>([.. buffer.Segments.SelectMany(static segment => segment)]);
             buffer.Reset();
             _sink.Clear();

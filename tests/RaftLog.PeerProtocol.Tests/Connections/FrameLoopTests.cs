@@ -16,7 +16,7 @@ public class FrameLoopTests
         // A gigabyte that is always available, like a socket that never drains: far more work than one scheduling turn.
         const int FramesMax = 10_000;
         var frame = Frames.Write(static buffer =>
-            FrameEncoder.WriteCallRequest(buffer, 1, 0, new PayloadPool().Rent(100_000))
+            PeerFrameEncoder.WriteCallRequest(buffer, 1, 0, new PayloadPool().Rent(100_000))
         );
         var pipe = new Pipe(
             new PipeOptions(
@@ -29,7 +29,7 @@ public class FrameLoopTests
         var sink = new EndlessSink(pipe.Writer, frame, FramesMax);
         await pipe.Writer.WriteAsync(frame, TestContext.Current.CancellationToken);
         var pool = new PayloadPool();
-        var frames = new FrameReceiver(new FrameDecoder(Frames.From, Frames.To, pool), sink, 1 << 20, pool);
+        var frames = new PeerFrameReceiver(new FrameDecoder(Frames.From, Frames.To, pool), sink, 1 << 20, pool);
 
         var reading = new FrameLoop(new(pipe.Reader, null), frames, new Liveness(), new PeerCounters()).RunAsync();
 
@@ -97,7 +97,7 @@ public class FrameLoopTests
     private static Task ReadAsync(Stream socket, PayloadPool pool, IFrameSink sink, PeerCounters counters)
     {
         var pipe = PipeReader.Create(socket, new StreamPipeReaderOptions(bufferSize: PipeBlockBytes));
-        var frames = new FrameReceiver(new FrameDecoder(Frames.From, Frames.To, pool), sink, 1 << 20, pool);
+        var frames = new PeerFrameReceiver(new FrameDecoder(Frames.From, Frames.To, pool), sink, 1 << 20, pool);
         return new FrameLoop(new PeerInput(pipe, socket), frames, new Liveness(), counters).RunAsync();
     }
 

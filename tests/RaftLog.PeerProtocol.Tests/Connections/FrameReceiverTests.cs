@@ -26,7 +26,12 @@ public class FrameReceiverTests
                     Assert.Equal(
                         stream.Length,
                         Receive(
-                            new FrameReceiver(new FrameDecoder(Frames.From, Frames.To, pool), sink, BodyBytesMax, pool),
+                            new PeerFrameReceiver(
+                                new FrameDecoder(Frames.From, Frames.To, pool),
+                                sink,
+                                BodyBytesMax,
+                                pool
+                            ),
                             stream,
                             arrivals
                         )
@@ -49,7 +54,7 @@ public class FrameReceiverTests
         var stream = Frames.OfEntries(pool, [200_000]);
         stream[^1000] ^= 1;
         var sink = new RecordingSink();
-        var receiver = new FrameReceiver(new FrameDecoder(Frames.From, Frames.To, pool), sink, BodyBytesMax, pool);
+        var receiver = new PeerFrameReceiver(new FrameDecoder(Frames.From, Frames.To, pool), sink, BodyBytesMax, pool);
 
         Assert.Throws<PeerProtocolException>(() => Receive(receiver, stream, [50_000]));
         Assert.True(receiver.IsWithinFrame);
@@ -61,7 +66,7 @@ public class FrameReceiverTests
     }
 
     /// <summary>Feeds a stream like a pipe: unconsumed bytes are offered again, followed by new bytes.</summary>
-    private static int Receive(FrameReceiver receiver, byte[] stream, int[] arrivals)
+    private static int Receive(PeerFrameReceiver receiver, byte[] stream, int[] arrivals)
     {
         var (taken, arrived) = (0, 0);
         for (var i = 0; arrived < stream.Length; i++)

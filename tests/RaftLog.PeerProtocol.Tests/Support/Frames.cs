@@ -31,7 +31,7 @@ internal static class Frames
         using var pool = new SocketBlockPool();
         var buffer = new FrameBuffer(pool);
         write(buffer);
-        FrameEncoder.CloseOpen(buffer);
+        PeerFrameEncoder.CloseOpen(buffer);
         var bytes = buffer.Segments.SelectMany(static segment => segment).ToArray();
         Assert.Equal(bytes.Length, buffer.Length);
         buffer.Reset();
@@ -41,7 +41,7 @@ internal static class Frames
     internal static byte[] OfMessage(RaftGroupId group, RaftMessage message) =>
         Write(buffer =>
         {
-            FrameEncoder.OpenMessages(buffer, FrameType.Messages);
+            PeerFrameEncoder.OpenMessages(buffer, FrameType.Messages);
             RaftMessageCodec.Write(buffer, group, message);
             buffer.Count++;
         });
@@ -49,7 +49,7 @@ internal static class Frames
     internal static byte[] OfAppend(RaftGroupId group, RaftMessage message, List<LogEntry> entries) =>
         Write(buffer =>
         {
-            FrameEncoder.OpenMessages(buffer, FrameType.Appends);
+            PeerFrameEncoder.OpenMessages(buffer, FrameType.Appends);
             RaftMessageCodec.Write(buffer, group, message);
             EntryCodec.Write(buffer, message, entries);
             buffer.Count++;

@@ -182,7 +182,7 @@ public class GoldenFrameTests
         Check(
             Golden.NodeHeartbeatWithDisk,
             buffer =>
-                FrameEncoder.WriteNodeHeartbeat(
+                PeerFrameEncoder.WriteNodeHeartbeat(
                     buffer,
                     new NodeHeartbeat(
                         new QuiesceDigest(3, 0xFEDCBA9876543210),
@@ -194,7 +194,7 @@ public class GoldenFrameTests
         Check(
             Golden.NodeHeartbeatWithSpace,
             buffer =>
-                FrameEncoder.WriteNodeHeartbeat(
+                PeerFrameEncoder.WriteNodeHeartbeat(
                     buffer,
                     new NodeHeartbeat(new QuiesceDigest(3, 4), Space: new(SpaceLevel.Full, 258))
                 ),
@@ -202,22 +202,22 @@ public class GoldenFrameTests
         );
         Check(
             Golden.Quiesce,
-            buffer => FrameEncoder.WriteQuiesce(buffer, QuiesceStep.Offer, point),
+            buffer => PeerFrameEncoder.WriteQuiesce(buffer, QuiesceStep.Offer, point),
             "sleep Offer 11111111-2222-3333-4444-555555555555 7 4 99"
         );
-        Check(Golden.Ping, buffer => FrameEncoder.WritePing(buffer, 258), "ping 258");
-        Check(Golden.Pong, buffer => FrameEncoder.WritePong(buffer, 258), "pong 258");
+        Check(Golden.Ping, buffer => PeerFrameEncoder.WritePing(buffer, 258), "ping 258");
+        Check(Golden.Pong, buffer => PeerFrameEncoder.WritePong(buffer, 258), "pong 258");
         Check(
             Golden.CallRequest,
-            buffer => FrameEncoder.WriteCallRequest(buffer, 9, 42, pool.Copy("hello"u8)),
+            buffer => PeerFrameEncoder.WriteCallRequest(buffer, 9, 42, pool.Copy("hello"u8)),
             "call 9 42 68656C6C6F"
         );
         Check(
             Golden.CallResponse,
-            buffer => FrameEncoder.WriteCallResponse(buffer, 9, false, pool.Copy("ok"u8)),
+            buffer => PeerFrameEncoder.WriteCallResponse(buffer, 9, false, pool.Copy("ok"u8)),
             "answer 9 False 6F6B"
         );
-        Check(Golden.GoAway, FrameEncoder.WriteGoAway, "go away");
+        Check(Golden.GoAway, PeerFrameEncoder.WriteGoAway, "go away");
     }
 
     private static void Check(string golden, Action<FrameBuffer> write, string meaning)

@@ -27,7 +27,7 @@ public sealed class BudgetTests
         var none = new MemoryBudget(null);
         var replication = new ReplicationOptions();
 
-        Assert.Equal(new ConnectionOptions(), none.Apply(new ConnectionOptions()));
+        Assert.Equal(new ConnectionLimits(), none.Apply(new ConnectionLimits()));
         Assert.Equal(new FetchOptions(), none.Apply(new FetchOptions()));
         Assert.Equal(replication, none.Apply(replication));
         Assert.Equal((new SocketBuffers(), int.MaxValue), (none.Sockets, none.Connections));
@@ -37,7 +37,7 @@ public sealed class BudgetTests
     public void A_memory_budget_lowers_configured_values_and_never_raises_them()
     {
         var options = new MemoryBudget(256 << 20).Apply(
-            new ConnectionOptions { RequestBytesMax = 1000, RequestMemoryBytesMax = 1 << 30 }
+            new ConnectionLimits { RequestBytesMax = 1000, RequestMemoryBytesMax = 1 << 30 }
         );
 
         Assert.Equal((1000, 16 << 20), (options.RequestBytesMax, options.RequestMemoryBytesMax));

@@ -26,7 +26,7 @@ internal sealed class BalancerExclusion(bool excludes)
         var (id, where) = (broker.Id, _excludes ? "from balancing" : "in balancing");
         return run.ApplyAsync(
             "BalancerExclusion",
-            new Change(
+            new PlannedChange(
                 $"{Name} broker {id} {where}",
                 $"Broker {id} is {(_excludes ? "excluded" : "included")} {where}.",
                 new Row { { "broker", id }, { "excluded", _excludes } },

@@ -56,7 +56,7 @@ internal sealed class BalancerSwitch : Verb
         snapshot.RequireController();
         await run.ApplyAsync(
             "BalancerChange",
-            new Change(
+            new PlannedChange(
                 $"{Name} the balancer",
                 run.WithConnectionFlags(
                     _enables

@@ -21,7 +21,7 @@ internal sealed class MaintenanceDisable()
         snapshot.RequireController();
         return run.ApplyAsync(
             "MaintenanceDisable",
-            new Change(
+            new PlannedChange(
                 $"end the maintenance mode of broker {broker.Id}",
                 $"Broker {broker.Id} is out of maintenance mode.",
                 new Row { { "broker", broker.Id } },

@@ -53,7 +53,7 @@ internal sealed class MaintenanceEnable : NodeVerb
         var state = run.Get(_force) || snapshot.IsDown(broker) ? "" : ", and is safe to stop";
         await run.ApplyAsync(
             "MaintenanceEnable",
-            new Change(
+            new PlannedChange(
                 $"put broker {id} in maintenance mode, and transfer {DisplayFormat.Count(leaders, "leadership")}",
                 run.WithConnectionFlags(
                     $"Broker {id} is in maintenance mode{state}. Afterwards: raftlog cluster maintenance disable {id}"

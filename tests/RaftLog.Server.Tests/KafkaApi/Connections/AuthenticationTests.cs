@@ -182,7 +182,7 @@ public sealed class AuthenticationTests
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
-        for (var i = 0; i < new ConnectionOptions().UnauthenticatedRequestsMax; i++)
+        for (var i = 0; i < new ConnectionLimits().UnauthenticatedRequestsMax; i++)
             await client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
 
         await client.SendAsync(new ApiVersionsRequest(), 0);

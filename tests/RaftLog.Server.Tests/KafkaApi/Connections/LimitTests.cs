@@ -17,7 +17,7 @@ public sealed class LimitTests
     public async Task One_connection_too_many_is_refused_and_a_closed_one_makes_room()
     {
         await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Connections = new ConnectionOptions { ConnectionsMax = 2 } }
+            new TestBrokerOptions { Connections = new ConnectionLimits { ConnectionsMax = 2 } }
         );
         using var first = await broker.ConnectAsync();
         using var second = await broker.ConnectAsync();
@@ -36,7 +36,7 @@ public sealed class LimitTests
     [Fact]
     public async Task Connections_are_limited_per_address()
     {
-        var options = new ConnectionOptions { ConnectionsPerIpMax = 1 };
+        var options = new ConnectionLimits { ConnectionsPerIpMax = 1 };
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Connections = options });
         using var first = await broker.ConnectAsync();
         await AskAsync(first);
@@ -137,7 +137,7 @@ public sealed class LimitTests
         {
             ConnectionTime = time,
             Tls = tls,
-            Connections = new ConnectionOptions { ConnectionsMax = 1 },
+            Connections = new ConnectionLimits { ConnectionsMax = 1 },
         };
         await using var broker = await TestBroker.StartAsync(options);
         using var client = await broker.ConnectAsync();
@@ -173,7 +173,7 @@ public sealed class LimitTests
     [Fact]
     public async Task Requests_over_the_memory_budget_wait_and_are_all_served()
     {
-        var options = new ConnectionOptions { RequestMemoryBytesMax = 200_000 };
+        var options = new ConnectionLimits { RequestMemoryBytesMax = 200_000 };
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Connections = options });
         using var setUp = await broker.ConnectAsync();
         await setUp.CreateTopicAsync("t");

@@ -53,7 +53,7 @@ public sealed class ResponseOrderTests
     [Fact]
     public async Task More_requests_than_may_be_in_flight_all_get_responses_in_order()
     {
-        var options = new TestBrokerOptions { Connections = new ConnectionOptions { InFlightRequestsMax = 3 } };
+        var options = new TestBrokerOptions { Connections = new ConnectionLimits { InFlightRequestsMax = 3 } };
         await using var broker = await TestBroker.StartAsync(options);
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
@@ -143,7 +143,7 @@ public sealed class ResponseOrderTests
     [Fact]
     public async Task A_client_that_reads_no_responses_stops_being_read_and_bounds_what_the_broker_holds()
     {
-        var options = new TestBrokerOptions { Connections = new ConnectionOptions { UnsentBytesMax = 1 << 20 } };
+        var options = new TestBrokerOptions { Connections = new ConnectionLimits { UnsentBytesMax = 1 << 20 } };
         await using var broker = await TestBroker.StartAsync(options);
         using var producer = await broker.ConnectAsync();
         await producer.CreateTopicAsync("t");

@@ -59,7 +59,7 @@ public sealed class FetchTests
     public async Task While_responses_hold_too_much_memory_each_is_small()
     {
         await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Connections = new ConnectionOptions { UnsentBytesTotalMax = -1 } }
+            new TestBrokerOptions { Connections = new ConnectionLimits { UnsentBytesTotalMax = -1 } }
         );
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
@@ -91,7 +91,7 @@ public sealed class FetchTests
             {
                 TailCacheBytes = 1,
                 Fetch = new FetchOptions { ResponseBytesMax = configMiB << 20 },
-                Connections = new ConnectionOptions { UnsentBytesTotalMax = memoryMiB << 20 },
+                Connections = new ConnectionLimits { UnsentBytesTotalMax = memoryMiB << 20 },
             }
         );
         using var client = await broker.ConnectAsync();

@@ -11,7 +11,7 @@ public sealed class ResponseMemoryTests
     public async Task Without_memory_small_batches_are_served_and_a_large_one_gets_an_early_empty_response()
     {
         await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Connections = new ConnectionOptions { UnsentBytesHardMax = -1 } }
+            new TestBrokerOptions { Connections = new ConnectionLimits { UnsentBytesHardMax = -1 } }
         );
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
@@ -26,7 +26,7 @@ public sealed class ResponseMemoryTests
     public async Task A_client_that_stops_reading_is_disconnected_when_others_need_the_memory()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Elsewhere the kernel may buffer the whole response.");
-        var options = new ConnectionOptions
+        var options = new ConnectionLimits
         {
             UnsentBytesHardMax = 500_000,
             SendBytesMax = 16 << 10,

@@ -3,7 +3,7 @@ namespace RaftLog.Server.Cluster.Limits;
 /// <summary>
 /// Per-connection and broker-wide resource limits. Every queue in the connection layer is bounded here.
 /// </summary>
-internal sealed record ConnectionOptions
+internal sealed record ConnectionLimits
 {
     /// <summary>
     /// The largest request in bytes, without its length prefix (<c>socket.request.max.bytes</c>). A larger one closes

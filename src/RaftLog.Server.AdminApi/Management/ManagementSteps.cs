@@ -5,7 +5,7 @@ using RaftLog.Server.AdminApi.Requests;
 namespace RaftLog.Server.AdminApi.Management;
 
 /// <summary>The steps that the management routes share.</summary>
-internal static class Changes
+internal static class ManagementSteps
 {
     /// <summary>Sends an audited request to this broker's handler, which forwards it to the controller.</summary>
     /// <exception cref="ApiException">There is no controller, or it does not respond.</exception>

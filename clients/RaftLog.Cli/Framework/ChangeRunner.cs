@@ -1,10 +1,10 @@
 namespace RaftLog.Cli;
 
 /// <summary>Applies the changes of all commands, so that confirmation and <c>--dry-run</c> work consistently.</summary>
-internal static class Changes
+internal static class ChangeRunner
 {
     /// <exception cref="CliException">The user declined, or there is no terminal for the prompt.</exception>
-    internal static async Task ConfirmAsync(Invocation run, IReadOnlyList<Change> changes, string? cluster)
+    internal static async Task ConfirmAsync(Invocation run, IReadOnlyList<PlannedChange> changes, string? cluster)
     {
         if (!run.CliEnvironment.IsStdinTerminal)
         {
@@ -28,7 +28,7 @@ internal static class Changes
             );
     }
 
-    internal static async Task ApplyAsync(Invocation run, string kind, IReadOnlyList<Change> changes)
+    internal static async Task ApplyAsync(Invocation run, string kind, IReadOnlyList<PlannedChange> changes)
     {
         var failures = new List<CliException>();
         run.Output.Begin(kind);
@@ -74,7 +74,7 @@ internal static class Changes
         );
     }
 
-    private static async Task<CliException?> TryApplyAsync(Change change)
+    private static async Task<CliException?> TryApplyAsync(PlannedChange change)
     {
         try
         {

@@ -9,7 +9,7 @@ namespace RaftLog.Cli;
 /// The machine-readable result, to which a <c>status</c> is added. Its tables are shown to the user as a preview.
 /// </param>
 /// <param name="Apply">Applies the change. May add fields to <paramref name="Row"/>.</param>
-internal sealed record Change(string Plan, string SuccessMessage, Row Row, Func<Task> Apply)
+internal sealed record PlannedChange(string Plan, string SuccessMessage, Row Row, Func<Task> Apply)
 {
     /// <summary>True if the change is safe only after all earlier changes have succeeded.</summary>
     internal bool NeedsEarlier { get; init; }

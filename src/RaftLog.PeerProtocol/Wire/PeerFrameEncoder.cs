@@ -4,7 +4,7 @@ using RaftLog.Raft;
 namespace RaftLog.PeerProtocol.Wire;
 
 /// <summary>Writes single-message frames, first closing any open multi-message frame.</summary>
-internal static class FrameEncoder
+internal static class PeerFrameEncoder
 {
     internal static void WriteNodeHeartbeat(FrameBuffer buffer, NodeHeartbeat heartbeat)
     {

@@ -10,7 +10,7 @@ namespace RaftLog.PeerProtocol.Connections;
 /// Splits one connection's bytes into frames, decodes them and calls the sink. A large body is assembled and
 /// checksummed as it arrives, while its bytes are in the CPU cache. Not thread-safe.
 /// </summary>
-internal sealed class FrameReceiver(FrameDecoder decoder, IFrameSink sink, int bodyBytesMax, PayloadPool pool)
+internal sealed class PeerFrameReceiver(FrameDecoder decoder, IFrameSink sink, int bodyBytesMax, PayloadPool pool)
 {
     private FrameHeader _header;
     private Payload? _body;
