@@ -77,7 +77,7 @@ public static class ClusterFeatures
     /// The newest RaftLog format level this release can run. It gates which entry kinds, records and frames are
     /// written.
     /// </summary>
-    public const int FormatLevelMax = 8;
+    public const int FormatLevelMax = 9;
 
     /// <summary>
     /// The first format level that supports unclean recovery of a partition from one surviving replica (ADR 0013).
@@ -143,6 +143,9 @@ public static class ClusterFeatures
 
     /// <summary>The first format level with mirrors in the metadata and in partitions (ADR 0041).</summary>
     public const int MirrorLevel = 8;
+
+    /// <summary>The first format level with branches in the metadata and in committed offsets (ADR 0044).</summary>
+    public const int BranchLevel = 9;
 
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =

@@ -89,6 +89,7 @@ public static class FormatLevels
             MetadataRecordType.Backup => TieringLevel,
             MetadataRecordType.ExtendLineage or MetadataRecordType.BackupRevision => HistoryLevel,
             >= MetadataRecordType.SetMirror and <= MetadataRecordType.SetTopicMirror => MirrorLevel,
+            MetadataRecordType.Branches or MetadataRecordType.Rollback => BranchLevel,
             _ => throw new ArgumentOutOfRangeException(nameof(type), type, "The record type has no format level."),
         };
 

@@ -47,6 +47,8 @@ internal static class MetadataReplay
             SetMirrorRecord r => image with { Mirrors = image.Mirrors.SetItem(r.Mirror.Source, r.Mirror) },
             RemoveMirrorRecord r => image with { Mirrors = image.Mirrors.Remove(r.Source) },
             SetTopicMirrorRecord r => SetTopicMirror(image, r),
+            BranchesRecord r => PartitionReplay.Apply(image, r),
+            RollbackRecord r => image with { RollbackId = r.Id },
             _ => throw new InvariantBrokenException($"No replay for {record.Type}"),
         };
     }

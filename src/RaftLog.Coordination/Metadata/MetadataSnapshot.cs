@@ -58,6 +58,10 @@ internal static class MetadataSnapshot
                 records.Add(new SetTopicConfigsRecord(topic.Id, Changes(topic.Configs)));
             if (topic.Mirror is not null)
                 records.Add(new SetTopicMirrorRecord(topic.Id, topic.Mirror));
+            if (!topic.Branches.IsEmpty)
+                records.Add(
+                    new BranchesRecord([.. topic.Branches.Select(each => (topic.GroupOf(each.Key), each.Value))])
+                );
             AddPartitions(records, topic);
         }
 
@@ -68,6 +72,8 @@ internal static class MetadataSnapshot
 
         if (image.Backup is { } backup)
             records.Add(new BackupRecord(backup));
+        if (image.RollbackId != Guid.Empty)
+            records.Add(new RollbackRecord(image.RollbackId));
         if (image.NextProducerId > 0)
             records.Add(new AllocateProducerIdsRecord(NodeId.None, image.NextProducerId));
         return records;

@@ -73,6 +73,19 @@ internal static class PartitionReplay
             }
         );
 
+    public static MetadataImage Apply(MetadataImage image, BranchesRecord record)
+    {
+        foreach (var rows in record.Rows.GroupBy(static row => row.Group.TopicId))
+        {
+            Invariant.Check(rows.All(row => image.TryGetPartition(row.Group, out _)));
+            var topic = image.TopicsById[rows.Key];
+            var branches = rows.Select(static row => KeyValuePair.Create(row.Group.Partition, row.Branch));
+            image = MetadataReplay.Put(image, topic with { Branches = topic.Branches.SetItems(branches) });
+        }
+
+        return image;
+    }
+
     /// <summary>Applies changes to partitions, copying each topic's partition list only once.</summary>
     private static MetadataImage Change<TRow>(
         MetadataImage image,

@@ -24,6 +24,10 @@ public sealed record TopicImage
     /// <summary>The topic's origin while it is mirrored, and for an hour after its promotion; otherwise null.</summary>
     public TopicMirror? Mirror { get; init; }
 
+    /// <summary>The branches of the partitions that were restored or elected uncleanly, by index.</summary>
+    public ImmutableSortedDictionary<int, Branch> Branches { get; init; } =
+        ImmutableSortedDictionary<int, Branch>.Empty;
+
     /// <summary>True while the topic is a read-only copy of another cluster's topic.</summary>
     public bool IsMirrored => Mirror is { PromotedAtMs: 0 };
 
@@ -32,6 +36,32 @@ public sealed record TopicImage
 
     /// <summary>The Raft group of one of its partitions.</summary>
     public RaftGroupId GroupOf(int partition) => new(Id, partition);
+
+    /// <summary>A partition's current branch.</summary>
+    public Branch BranchOf(int partition) => Branches.GetValueOrDefault(partition) ?? Branch.First(Id);
+
+    /// <summary>Returns the branch that continues from a copy of a partition's log.</summary>
+    /// <param name="partition">The partition index.</param>
+    /// <param name="id">The new branch's id.</param>
+    /// <param name="lastTerm">The copy's last term, which shows on which side of an unclean election it is.</param>
+    /// <param name="end">The copy's end offset.</param>
+    public Branch Fork(int partition, Guid id, Term lastTerm, Offset end)
+    {
+        var sharedEnd = Partitions[partition] switch
+        {
+            // The copy has missed one election, or several.
+            { Survivor: { } survivor } when lastTerm < survivor.Epoch => new Term(
+                survivor.Epoch.Value - Term.UncleanElectionStep
+            ).IsInOtherHistoryThan(lastTerm)
+                ? Offset.Zero
+                : Offset.Min(end, survivor.End),
+
+            // This metadata has missed an election.
+            { State: { IsReported: true } state } when lastTerm.IsInOtherHistoryThan(state.LeaderEpoch) => Offset.Zero,
+            _ => end,
+        };
+        return BranchOf(partition).Fork(id, sharedEnd.Value);
+    }
 }
 
 /// <summary>

@@ -116,6 +116,8 @@ public class MetadataRecordCodecTests
         ),
         new RemoveMirrorRecord("kafka"),
         new SetTopicMirrorRecord(Topic, new("kafka", Guid.AllBitsSet, PromotedAtMs: 5)),
+        new BranchesRecord([(new(Topic, 1), Branch.First(Topic).Fork(Guid.AllBitsSet, 7) with { Start = 3 })]),
+        new RollbackRecord(Guid.AllBitsSet),
     ];
 
     private static ReportedState State(int leader, int epoch) =>

@@ -11,6 +11,10 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 /// </remarks>
 public static class BackupDecisions
 {
+    /// <summary>Notes that the cluster has started from an offline backup.</summary>
+    public static Decision<bool> RecordRollback(MetadataImage image, Guid id) =>
+        image.FormatLevel >= ClusterFeatures.BranchLevel ? new([new RollbackRecord(id)], true) : new([], false);
+
     /// <summary>
     /// Returns the error message for an operation on histories in a cluster that does not have them yet.
     /// </summary>

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
@@ -15,7 +16,11 @@ public sealed record RestoreOrder(
     IReadOnlyDictionary<string, string> Defaults,
     string Plan,
     IReadOnlyCollection<(Guid Topic, string BackupId, Guid Origin)> Origins
-);
+)
+{
+    /// <summary>The branch with which each restored partition starts.</summary>
+    public ImmutableArray<(RaftGroupId Group, Branch Branch)> Branches { get; init; } = [];
+}
 
 /// <summary>What an empty cluster has before a restore, and keeps.</summary>
 /// <param name="AuditTopic">The audit topic. The backup's topic of that name is renamed.</param>
@@ -113,6 +118,16 @@ public static class RestoreDecisions
             if (results[0] is { Error: not ErrorCode.None } failed)
                 return Reject(failed.Error, $"The existing topic cannot be replaced: {failed.Message}");
             records.AddRange(deleted);
+            var existing = machine.Image.TopicsById[id];
+            order = order with
+            {
+                Branches =
+                [
+                    .. order.Branches.Select(row =>
+                        (row.Group, row.Branch.Replacing(existing.BranchOf(row.Group.Partition)))
+                    ),
+                ],
+            };
         }
 
         return Create(machine, lookup, records, order, static backup => backup);
@@ -170,6 +185,8 @@ public static class RestoreDecisions
             image = MetadataReplay.Apply(image, created);
         }
 
+        if (image.FormatLevel >= ClusterFeatures.BranchLevel && !order.Branches.IsEmpty)
+            records.Add(new BranchesRecord(order.Branches));
         return new([.. records], new RestoreResult(MetadataResult.Done, kept));
     }
 

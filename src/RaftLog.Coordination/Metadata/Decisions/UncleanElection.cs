@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Security.Cryptography;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
@@ -16,7 +17,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
     private readonly ILookup<RaftGroupId, ReplicaLog> _logs = survey.Logs.ToLookup(static log => log.Group);
     private readonly Dictionary<
         RaftGroupId,
-        (PartitionImage Partition, PartitionSurvivor Survivor, LogIndex LastIndex)
+        (PartitionImage Partition, PartitionSurvivor Survivor, LogIndex LastIndex, Branch Branch)
     > _chosen = [];
 
     private bool IsSupportedByAllBrokers => image.FormatLevel >= ClusterFeatures.UncleanElectionLevel;
@@ -89,11 +90,17 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
             best.End,
             logs.Where(static log => !log.IsCorrupt).Select(static log => log.End).Aggregate(Offset.Max)
         );
-        _chosen.Add(group, (partition, survivor, best.LastIndex));
+        var branchId = NextBranchId(topic.BranchOf(partition.Index), survivor.Epoch);
+        var branch = topic.Fork(partition.Index, branchId, best.LastTerm, best.End);
+        _chosen.Add(group, (partition, survivor, best.LastIndex, branch));
         return new(topic.Name, partition.Index, Survivor: survivor);
 
         ElectionResult Reject(ErrorCode error, string message) => new(topic.Name, partition.Index, error, message);
     }
+
+    /// <summary>Derives an id, because decisions are deterministic. A branch has one election per epoch.</summary>
+    private static Guid NextBranchId(Branch parent, Term epoch) =>
+        new(SHA256.HashData([.. parent.Id.ToByteArray(), .. BitConverter.GetBytes(epoch.Value)]).AsSpan(0, 16));
 
     /// <summary>Returns the reason the best log cannot be determined yet, or null.</summary>
     private string? FindBlocker(PartitionImage partition, List<ReplicaLog> logs)
@@ -160,11 +167,13 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
                 )),
             ])
         );
+        if (image.FormatLevel >= ClusterFeatures.BranchLevel)
+            records.Add(new BranchesRecord([.. _chosen.Select(static row => (row.Key, row.Value.Branch))]));
 
         // The other replicas rejoin as new replicas, through an ordinary reassignment.
         var targets = ImmutableArray.CreateBuilder<PartitionTarget>();
         var ended = ImmutableArray.CreateBuilder<EndedReassignment>();
-        foreach (var (group, (partition, survivor, lastIndex)) in _chosen)
+        foreach (var (group, (partition, survivor, lastIndex, _)) in _chosen)
         {
             var wanted = partition.Wanted;
             if (!(partition with { State = SoleVoterState(survivor, lastIndex) }).HasExactVoters(wanted))

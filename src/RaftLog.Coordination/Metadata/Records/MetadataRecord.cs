@@ -97,6 +97,12 @@ public enum MetadataRecordType
 
     /// <summary><see cref="SetTopicMirrorRecord"/></summary>
     SetTopicMirror = 66,
+
+    /// <summary><see cref="BranchesRecord"/></summary>
+    Branches = 72,
+
+    /// <summary><see cref="RollbackRecord"/></summary>
+    Rollback = 73,
 }
 
 /// <summary>One durable change of the cluster's metadata. Immutable.</summary>

@@ -71,6 +71,8 @@ internal static class RecordMapping
             SetMirrorRecord r => SetMirrorLayout.Of(r.Mirror),
             RemoveMirrorRecord r => new RemoveMirrorLayout { Source = r.Source },
             SetTopicMirrorRecord r => SetTopicMirrorLayout.Of(r),
+            BranchesRecord r => BranchesLayout.Of(r),
+            RollbackRecord r => new RollbackLayout { Id = r.Id },
             _ => throw new InvariantBrokenException($"No layout for {record.Type}"),
         };
 
@@ -120,6 +122,8 @@ internal static class RecordMapping
             SetMirror => Read<SetMirrorLayout>(ref reader, version, out layout).ToRecord(),
             RemoveMirror => new RemoveMirrorRecord(Read<RemoveMirrorLayout>(ref reader, version, out layout).Source),
             SetTopicMirror => Read<SetTopicMirrorLayout>(ref reader, version, out layout).ToRecord(),
+            Branches => Read<BranchesLayout>(ref reader, version, out layout).ToRecord(),
+            Rollback => new RollbackRecord(Read<RollbackLayout>(ref reader, version, out layout).Id),
             _ => throw new InvariantBrokenException($"No layout for {type}"),
         };
 

@@ -1,0 +1,18 @@
+using System.Collections.Immutable;
+using RaftLog.Primitives;
+
+namespace RaftLog.Coordination.Metadata.Records;
+
+/// <summary>Starts new branches, in the entry that restores or elects their partitions. Needs format level 9.</summary>
+public sealed record BranchesRecord(ImmutableArray<(RaftGroupId Group, Branch Branch)> Rows) : MetadataRecord
+{
+    /// <inheritdoc/>
+    public override MetadataRecordType Type => MetadataRecordType.Branches;
+}
+
+/// <summary>Sets <see cref="MetadataImage.RollbackId"/>. Needs format level 9.</summary>
+public sealed record RollbackRecord(Guid Id) : MetadataRecord
+{
+    /// <inheritdoc/>
+    public override MetadataRecordType Type => MetadataRecordType.Rollback;
+}

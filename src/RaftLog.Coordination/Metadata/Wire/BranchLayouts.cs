@@ -1,0 +1,67 @@
+using RaftLog.Coordination.Metadata.Records;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+
+namespace RaftLog.Coordination.Metadata.Wire;
+
+[WireRecord("0", Flexible = "0+", RecordType = 72)]
+internal sealed partial class BranchesLayout
+{
+    public partial List<Row> Rows { get; set; }
+
+    internal static BranchesLayout Of(BranchesRecord record) =>
+        new() { Rows = [.. record.Rows.Select(static row => RowOf(row.Group, row.Branch))] };
+
+    internal BranchesRecord ToRecord() =>
+        new([.. Rows.Select(static row => (new RaftGroupId(row.TopicId, row.Partition), BranchOf(row)))]);
+
+    private static Row RowOf(RaftGroupId group, Branch branch) =>
+        new()
+        {
+            TopicId = group.TopicId,
+            Partition = group.Partition,
+            Id = branch.Id,
+            Start = branch.Start,
+            Points =
+            [
+                .. branch.Points.Select(static each => new Point { Branch = each.Branch, SharedEnd = each.SharedEnd }),
+            ],
+            UnknownSharedEnd = branch.UnknownSharedEnd,
+        };
+
+    private static Branch BranchOf(Row row) =>
+        new(
+            row.Id,
+            row.Start,
+            [.. row.Points.Select(static each => new BranchPoint(each.Branch, each.SharedEnd))],
+            row.UnknownSharedEnd
+        );
+
+    internal sealed partial class Row
+    {
+        public partial Guid TopicId { get; set; }
+
+        public partial int Partition { get; set; }
+
+        public partial Guid Id { get; set; }
+
+        public partial long Start { get; set; }
+
+        public partial List<Point> Points { get; set; }
+
+        public partial long UnknownSharedEnd { get; set; }
+    }
+
+    internal sealed partial class Point
+    {
+        public partial Guid Branch { get; set; }
+
+        public partial long SharedEnd { get; set; }
+    }
+}
+
+[WireRecord("0", Flexible = "0+", RecordType = 73)]
+internal sealed partial class RollbackLayout
+{
+    public partial Guid Id { get; set; }
+}
