@@ -23,6 +23,9 @@ internal sealed record CoordinatorServices
     /// <summary>Whether the wall clock can currently be trusted.</summary>
     public Func<bool> IsDateTrusted { get; init; } = static () => true;
 
+    /// <summary>The time for which a deleted topic can be restored; zero without an object store.</summary>
+    public TimeSpan DeletedTopicRetention { get; init; }
+
     public required ILogger Logger { get; init; }
 
     /// <summary>The current wall-clock and monotonic time.</summary>

@@ -103,6 +103,8 @@ public sealed class GroupMetrics : IGroupObserver
     // These events are only logged: the member counts are read at each scrape.
     void IGroupObserver.RebalanceCompleted(string groupId, int generation, int members) { }
 
+    void IGroupObserver.OffsetMoved(string groupId, TopicPartition partition, long oldPosition, long newPosition) { }
+
     void IGroupObserver.MemberJoined(in MemberIdentity member, int members) { }
 
     void IGroupObserver.MemberLeft(in MemberIdentity member, in MemberDeparture departure, int members) { }
@@ -126,6 +128,7 @@ public sealed class GroupMetrics : IGroupObserver
             GroupRebalanceReason.AssignmentNotStored => "assignment_not_stored",
             GroupRebalanceReason.OverCapacity => "over_capacity",
             GroupRebalanceReason.TopicsChanged => "topics_changed",
+            GroupRebalanceReason.PartitionBranched => "partition_branched",
             GroupRebalanceReason.RevocationTimedOut => "revocation_timed_out",
             GroupRebalanceReason.RejoinTimedOut => "rejoin_timed_out",
             GroupRebalanceReason.Downgraded => "downgraded",

@@ -1,4 +1,5 @@
 using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Primitives;
 
 namespace RaftLog.Server.Tests;
 
@@ -16,6 +17,11 @@ internal sealed class TestGroupObserver : IGroupObserver
     }
 
     public void OffsetsCommitted(string groupId, int partitions) => Interlocked.Add(ref _commits, partitions);
+
+    public void OffsetMoved(string groupId, TopicPartition partition, long oldPosition, long newPosition)
+    {
+        // No test uses this event.
+    }
 
     public void OffsetsRemoved(string groupId, int partitions)
     {

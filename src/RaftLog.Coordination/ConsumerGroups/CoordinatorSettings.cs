@@ -23,6 +23,9 @@ public sealed record CoordinatorSettings
     /// <summary><c>offsets.retention.check.interval.ms</c></summary>
     public long RetentionCheckMs { get; init; } = 600_000;
 
+    /// <summary>The time for which a deleted topic can be restored; 0 if the cluster has no backup.</summary>
+    public long DeletedTopicRetentionMs { get; init; }
+
     /// <summary><c>offset.metadata.max.bytes</c>, which Kafka counts in UTF-16 units.</summary>
     public int OffsetMetadataMax { get; init; } = 4096;
 

@@ -14,6 +14,10 @@ internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
 
     internal OffsetStore Offsets { get; } = new();
 
+    internal OffsetBranches Branches => field ??= new(this);
+
+    internal DeletedTopics DeletedTopics => field ??= new(this);
+
     internal Timers<GroupTimer> Timers { get; } = new();
 
     internal GroupDecision Decision { get; } = new();

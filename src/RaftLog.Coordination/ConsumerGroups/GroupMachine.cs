@@ -79,7 +79,11 @@ public sealed class GroupMachine
     public TopicView Topics
     {
         get => _context.Topics;
-        set => _context.Topics = value;
+        set
+        {
+            _context.Branches.IsDue |= value.HasBranchedSince(_context.Topics);
+            _context.Topics = value;
+        }
     }
 
     /// <summary>True after <see cref="DecideMetadataConfirmed"/>.</summary>
@@ -95,7 +99,16 @@ public sealed class GroupMachine
     /// The time at which to call <see cref="DecideNextTimer"/>, in ms of uptime; null if no call is needed. The time
     /// may be earlier than the next deadline, but never later.
     /// </summary>
-    public long? NextTimerMs => _toExpire.Count > 0 ? long.MinValue : _context.Timers.NextMs;
+    public long? NextTimerMs =>
+        _toExpire.Count > 0 ? long.MinValue
+        : HasDueMoves ? 0
+        : _context.Timers.NextMs;
+
+    /// <summary>
+    /// True if <see cref="DecideNextTimer"/> moves offsets to new branches. Call it before the next request, because a
+    /// member of a lost cluster would otherwise commit past its lost output.
+    /// </summary>
+    public bool HasDueMoves => _context.Branches.IsDue;
 
     /// <summary>True while any group is rebalancing. Does not visit groups that were stable at the last call.</summary>
     public bool HasRebalancingGroup()
@@ -158,8 +171,11 @@ public sealed class GroupMachine
     }
 
     /// <summary>Replays the marker that ends a producer's transaction.</summary>
-    public void ReplayTransactionEnd(long producerId, bool isCommitted) =>
+    public void ReplayTransactionEnd(long producerId, bool isCommitted)
+    {
         _context.Offsets.ReplayTransactionEnd(producerId, isCommitted);
+        _context.Branches.TransactionEnded();
+    }
 
     /// <summary>
     /// Restarts the members' session timers. Call after the log has been replayed and before the first decision.
@@ -393,10 +409,12 @@ public sealed class GroupMachine
         var decision = _context.Decision.Begin();
         var before = _context.ConfirmedTopics;
         _context.ConfirmedTopics ??= Topics;
-        if (GroupsCount > 0 && (before is null || !Topics.HasAllTopicsOf(before)))
+        _context.Branches.IsDue |= before is null && OffsetsCount > 0;
+        if (GroupsCount > 0 && (before is null || !Topics.HasAllTopicsOf(before) || Topics.HasBranchedSince(before)))
         {
             _offsets.DeleteOffsetsOfDeletedTopics();
-            Shares.RemoveDeletedTopics();
+            foreach (var group in _context.Groups.Values.OfType<ShareGroup>())
+                Shares.FollowTopics(group, nowMs: null);
         }
 
         _context.ConfirmedTopics = Topics;
@@ -407,10 +425,17 @@ public sealed class GroupMachine
     public GroupDecision DecideNextTimer(in DecisionTime now)
     {
         var decision = _context.Decision.Begin();
-        if (_toExpire.TryDequeue(out var groupId))
+        if (HasDueMoves)
+        {
+            var time = now;
+            _context.Branches.DecideMoves(group => RemoveMembers(group, time));
+        }
+        else if (_toExpire.TryDequeue(out var groupId))
         {
             // Share groups never expire, because that would orphan their delivery state.
-            if (now.IsDateTrusted && _context.TryFind(groupId, out var group) && group is not ShareGroup)
+            if (_context.Find<ShareGroup>(groupId) is { } shareGroup)
+                Shares.FollowTopics(shareGroup, now.UptimeMs);
+            else if (now.IsDateTrusted && _context.TryFind(groupId, out var group))
                 _offsets.DecideExpiry(group, now);
         }
         else if (_context.Timers.TryTakeDue(now.UptimeMs, out var timer))
@@ -448,6 +473,8 @@ public sealed class GroupMachine
     {
         if (timer.Kind == GroupTimerKind.Retention)
         {
+            _context.DeletedTopics.Prune(now.UptimeMs);
+
             // Expire one group per decision, so that requests are not blocked by a full scan.
             foreach (var id in _context.Groups.Keys)
                 _toExpire.Enqueue(id);
@@ -489,6 +516,15 @@ public sealed class GroupMachine
             default:
                 throw new InvariantBrokenException($"Unknown timer {timer.Kind}.");
         }
+    }
+
+    private void RemoveMembers(Group group, in DecisionTime now)
+    {
+        const GroupRebalanceReason Reason = GroupRebalanceReason.PartitionBranched;
+        if (group is ConsumerGroup consumers)
+            _consumers.Departures.Remove(consumers, [.. consumers.Members], Reason, now);
+        else if (group is ClassicGroup { MembersCount: > 0 } classic)
+            _rebalances.RemoveAllMembers(classic, Reason, now);
     }
 
     /// <summary>Creates an empty classic group if none exists, so that every offset belongs to a group.</summary>

@@ -41,4 +41,7 @@ public enum GroupRebalanceReason : byte
 
     /// <summary>The last consumer-protocol member left, and the group reverted to the classic protocol.</summary>
     Downgraded,
+
+    /// <summary>A subscribed partition was restored or elected uncleanly, so all members were removed.</summary>
+    PartitionBranched,
 }

@@ -1,9 +1,8 @@
+using RaftLog.Primitives;
+
 namespace RaftLog.Coordination.ConsumerGroups;
 
-/// <summary>
-/// Receives group events for metrics and logs. Methods used only for logging are optional. Must not call back into the
-/// state machine.
-/// </summary>
+/// <summary>Receives group events for metrics and logs. Must not call back into the state machine.</summary>
 public interface IGroupObserver
 {
     /// <summary>A group began to rebalance.</summary>
@@ -22,6 +21,9 @@ public interface IGroupObserver
 
     /// <summary>Offsets were accepted from a client.</summary>
     void OffsetsCommitted(string groupId, int partitions);
+
+    /// <summary>A restore or an unclean election has changed a group's position.</summary>
+    void OffsetMoved(string groupId, TopicPartition partition, long oldPosition, long newPosition);
 
     /// <summary>Offsets expired or were deleted.</summary>
     void OffsetsRemoved(string groupId, int partitions);

@@ -68,7 +68,7 @@ internal static class MirroredOffsets
                 TopicId: offset.TopicId,
                 IsMirrored: true
             );
-            context.Decision.Append(new OffsetRecord(groupId, offset.Topic, offset.Partition, committed));
+            context.Decision.Append(context.Branches.RecordOf(new(groupId, offset.Topic, offset.Partition), committed));
         }
 
         return new();

@@ -58,7 +58,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
                     topic.TopicId
                 );
                 context.Decision.Append(
-                    new OffsetRecord(request.GroupId, topic.Name, partition.PartitionIndex, offset)
+                    context.Branches.RecordOf(new(request.GroupId, topic.Name, partition.PartitionIndex), offset)
                 );
                 committed++;
             }
@@ -80,6 +80,8 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         var response = new OffsetFetchResponse.Group { GroupId = request.GroupId };
         if (context.TryFind(request.GroupId, out var group))
             response.ErrorCode = group.CheckOffsetFetch(request.MemberId, request.MemberEpoch);
+        if (response.ErrorCode == ErrorCode.None && MayLackRestore(request.GroupId))
+            response.ErrorCode = ErrorCode.CoordinatorLoadInProgress;
         if (response.ErrorCode != ErrorCode.None)
         {
             // A group-level error has no partition results.
@@ -173,13 +175,13 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         return forgotten;
     }
 
-    /// <summary>A group's committed offsets, except those for topics that have since been recreated.</summary>
+    /// <summary>A group's committed offsets, except those of deleted topics.</summary>
     internal IEnumerable<(string Topic, int Partition, CommittedOffset Committed)> Valid(string groupId)
     {
         foreach (var (topic, partition, stored) in context.Offsets.Of(groupId))
         {
-            if (!IsForRecreatedTopic(topic, stored.Committed))
-                yield return (topic, partition, stored.Committed);
+            if (Usable(topic, partition, stored.Committed) is { } usable)
+                yield return (topic, partition, usable);
         }
     }
 
@@ -193,8 +195,8 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         List<OffsetSample> samples = new(rows.Length);
         foreach (var (topic, partition, committed) in rows)
         {
-            if (!IsForRecreatedTopic(topic, committed))
-                samples.Add(new OffsetSample(topic, partition, committed.Position));
+            if (Usable(topic, partition, committed) is { } usable)
+                samples.Add(new OffsetSample(topic, partition, usable.Position));
         }
 
         samples.Sort(
@@ -212,7 +214,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     {
         foreach (var key in context.Offsets.Groups.SelectMany(context.Offsets.KeysOf))
         {
-            if (context.Offsets.AllOf(key).All(offset => IsForDeletedTopic(key.Topic, offset)))
+            if (context.Offsets.AllOf(key).All(offset => MayForget(key.Topic, key.Partition, offset, nowMs: null)))
                 context.Decision.Append(new OffsetRecord(key.GroupId, key.Topic, key.Partition, null));
         }
     }
@@ -246,8 +248,10 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     {
         if (context.Offsets.IsUnstable(group.Id, topic, partition))
             return false;
-        if (IsForDeletedTopic(topic, committed))
+        if (MayForget(topic, partition, committed, now.UptimeMs))
             return true;
+        if (IsForDeletedTopic(topic, partition, committed))
+            return false;
 
         // Dead letters outlive the offset retention, and a redrive without its offsets would send them all again.
         if (ShareConfigs.IsRedriveGroup(group.Id))
@@ -265,27 +269,37 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
             : now.UnixMs - fromMs >= context.Settings.OffsetsRetentionMs;
     }
 
-    /// <summary>
-    /// True if the topic was deleted and recreated after the commit. Resuming from the offset would skip records of the
-    /// new topic.
-    /// </summary>
-    private bool IsForRecreatedTopic(string name, CommittedOffset committed) =>
+    /// <summary>Returns null if the topic was deleted. The offset would skip records of a recreated topic.</summary>
+    private CommittedOffset? Usable(string name, int partition, CommittedOffset committed) =>
+        IsForDeletedTopic(name, partition, committed) ? null : context.Branches.Resolve(name, partition, committed);
+
+    private bool IsForDeletedTopic(string name, int partition, CommittedOffset committed) =>
         committed.TopicId != Guid.Empty
-        && context.Topics.TryGet(name, out var present)
-        && present.Id != committed.TopicId;
+        && context.DeletedTopics.Contains(committed.TopicId)
+        && !(context.Topics.TryGet(name, out var topic) && OffsetBranches.Belongs(committed, topic, partition));
+
+    /// <summary>An offset without a topic id belongs to the topic that had its name at the previous check.</summary>
+    private bool MayForget(string name, int partition, CommittedOffset committed, long? nowMs) =>
+        committed.TopicId == Guid.Empty
+            ? context.DeletedTopics.Contains(
+                context.ConfirmedTopics is { } confirmed && confirmed.TryGet(name, out var known)
+                    ? known.Id
+                    : Guid.Empty
+            )
+            : IsForDeletedTopic(name, partition, committed)
+                && context.DeletedTopics.MayForget(committed.TopicId, nowMs);
 
     /// <summary>
-    /// True if the topic is certainly deleted. Unconfirmed metadata may be older than the offset. An offset without a
-    /// topic id belongs to the topic that had its name at the previous check.
+    /// True if an offset names a branch that the unconfirmed metadata does not know. Either of them may be older than a
+    /// restore, so neither the offset nor <c>auto.offset.reset</c> is safe.
     /// </summary>
-    private bool IsForDeletedTopic(string name, CommittedOffset committed)
-    {
-        if (context.ConfirmedTopics is not { } confirmed)
-            return false;
-        var id =
-            committed.TopicId == Guid.Empty && confirmed.TryGet(name, out var topic) ? topic.Id : committed.TopicId;
-        return !context.Topics.TryGet(id, out _);
-    }
+    private bool MayLackRestore(string groupId) =>
+        context is { ConfirmedTopics: null, Settings.DeletedTopicRetentionMs: > 0 }
+        && Array.Exists(context.Offsets.Unsorted(groupId), each =>
+            each.Committed.Branch != Guid.Empty
+            && context.Topics.TryGet(each.Topic, out var topic)
+            && !topic.BranchOf(each.Partition).Knows(each.Committed.Branch)
+        );
 
     private ErrorCode CheckCommit(short version, OffsetCommitRequest request, bool isTransactional)
     {
@@ -324,8 +338,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     {
         var isUnstable = requireStable && context.Offsets.IsUnstable(groupId, topic, partition);
         var committed = isUnstable ? null : context.Offsets.Find(groupId, topic, partition);
-        if (committed is not null && IsForRecreatedTopic(topic, committed))
-            committed = null;
+        committed = committed is null ? null : Usable(topic, partition, committed);
         return new OffsetFetchResponse.Partitions
         {
             PartitionIndex = partition,

@@ -5,8 +5,8 @@ using RaftLog.Coordination.Metadata;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// The metadata that affects groups: topic names, ids, partition counts, origins and ACLs. Immutable. <c>Next</c>
-/// returns the same instance if none of these changed, so groups can detect changes by reference.
+/// The metadata that affects groups: topic names, ids, partition counts, branches, origins and ACLs. Immutable.
+/// <c>Next</c> returns the same instance if none of these changed, so groups can detect changes by reference.
 /// </summary>
 public sealed class TopicView
 {
@@ -38,6 +38,13 @@ public sealed class TopicView
     internal bool HasAllTopicsOf(TopicView earlier) =>
         earlier == this || earlier._image.TopicsById.Keys.All(_image.TopicsById.ContainsKey);
 
+    /// <summary>True if a partition may have a branch that an earlier view lacks.</summary>
+    internal bool HasBranchedSince(TopicView earlier) =>
+        earlier != this
+        && _image.TopicsByName.Values.Any(topic =>
+            !topic.Branches.IsEmpty && !(earlier.TryGet(topic.Id, out var before) && before.Branches == topic.Branches)
+        );
+
     internal bool TryGet(string name, [NotNullWhen(true)] out TopicImage? topic) => _image.TryGetTopic(name, out topic);
 
     internal bool TryGet(Guid id, [NotNullWhen(true)] out TopicImage? topic) => _image.TryGetTopic(id, out topic);
@@ -61,6 +68,7 @@ public sealed class TopicView
                 || topic.Partitions.Length != other.Partitions.Length
                 || topic.Name != other.Name
                 || topic.Mirror != other.Mirror
+                || topic.Branches != other.Branches
             )
                 return false;
         }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Primitives;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
@@ -53,6 +54,9 @@ internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) :
 
     public void OffsetsCommitted(string groupId, int partitions) => metrics.OffsetsCommitted(groupId, partitions);
 
+    public void OffsetMoved(string groupId, TopicPartition partition, long oldPosition, long newPosition) =>
+        GroupLog.OffsetMoved(logger, LoggedId.Of(groupId), partition, oldPosition, newPosition);
+
     public void OffsetsRemoved(string groupId, int partitions) => metrics.OffsetsRemoved(groupId, partitions);
 
     private static string Describe(GroupRebalanceReason reason) =>
@@ -74,6 +78,7 @@ internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) :
             GroupRebalanceReason.RejoinTimedOut => "a member did not rejoin in time",
             GroupRebalanceReason.Downgraded =>
                 "the last member that used the consumer protocol (KIP-848) left, and the group was downgraded to the classic protocol",
+            GroupRebalanceReason.PartitionBranched => "a subscribed partition was restored or elected uncleanly",
             _ => reason.ToString(),
         };
 
@@ -91,8 +96,7 @@ internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) :
             GroupRebalanceReason.SyncTimedOut => $"it did not send SyncGroup within {waited}",
             GroupRebalanceReason.RejoinTimedOut => $"it did not join the rebalance within {waited}",
             GroupRebalanceReason.RevocationTimedOut => $"it did not revoke partitions within {waited}",
-            GroupRebalanceReason.OverCapacity => "the group has more members than group.max.size",
-            _ => departure.Reason.ToString(),
+            _ => Describe(departure.Reason),
         };
     }
 

@@ -1,8 +1,9 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Primitives;
 
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
 
-/// <summary>The group coordinator's log messages. Event ids 4206-4210 and 4230.</summary>
+/// <summary>The group coordinator's log messages. Event ids 4206-4210, 4230 and 4231.</summary>
 /// <remarks>
 /// Generations are <c>long</c> because log rate limiting treats an <c>int</c> as an identifier, so each generation
 /// would count as a distinct message.
@@ -63,4 +64,17 @@ internal static partial class GroupLog
         "Group {Group}: stored regular expression rejected ({Problem}). Its members keep their topics and get no new ones"
     )]
     internal static partial void StoredPatternRejected(ILogger logger, string group, string problem);
+
+    [LoggerMessage(
+        4231,
+        LogLevel.Warning,
+        "Group {Group}: offset of {Partition} moved from {From} to {To} after a restore or an unclean election. Its consumers continue there"
+    )]
+    internal static partial void OffsetMoved(
+        ILogger logger,
+        string group,
+        TopicPartition partition,
+        long from,
+        long to
+    );
 }

@@ -53,6 +53,11 @@ internal sealed class HostedGroups(
     {
         var configs = services.Cluster.Configs;
         var settings = CoordinatorSettings.From(configs.BrokerSettings(image));
+        if (image.FormatLevel >= ClusterFeatures.BranchLevel)
+            settings = settings with
+            {
+                DeletedTopicRetentionMs = (long)services.DeletedTopicRetention.TotalMilliseconds,
+            };
         _machine.Settings = image.TryGetTopic(shard.Partition.Id.TopicId, out var topic)
             ? settings with
             {
@@ -82,12 +87,17 @@ internal sealed class HostedGroups(
         Transactions.End(error);
     }
 
-    internal void Serve(GroupCall call, in DecisionTime now) => Apply(call.Decide(_machine, now), now);
+    internal void Serve(GroupCall call, in DecisionTime now)
+    {
+        MoveOffsets(now);
+        Apply(call.Decide(_machine, now), now);
+    }
 
     /// <summary>Serves an offset commit whose transaction has been verified.</summary>
     internal void Serve(TransactionalCommit commit)
     {
         var now = services.Now;
+        MoveOffsets(now);
         Apply(commit.Decide(_machine, now), now, commit);
     }
 
@@ -103,6 +113,12 @@ internal sealed class HostedGroups(
             Apply(_machine.DecideMetadataConfirmed(), services.Now);
         else if (services.Cluster.Image.FormatLevel >= ClusterFeatures.TransactionsLevel)
             _ = ConfirmWithControllerAsync();
+    }
+
+    private void MoveOffsets(in DecisionTime now)
+    {
+        if (_machine.HasDueMoves)
+            Apply(_machine.DecideNextTimer(now), now);
     }
 
     private async Task ConfirmWithControllerAsync()

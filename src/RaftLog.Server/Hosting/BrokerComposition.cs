@@ -76,6 +76,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Deadlines = _groupDeadlines,
             Time = node.Calendar,
             IsDateTrusted = () => node.Host.IsClockTrusted,
+            DeletedTopicRetention = node.Remote?.Options.LongDelay ?? TimeSpan.Zero,
             Logger = groupLogger,
         };
         _groups = new GroupCoordinator(coordinators, new GroupEventLogger(groupLogger, metrics.Groups));

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Classic;
 using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -96,6 +97,11 @@ internal sealed class GroupHarness : IGroupObserver
     public void OffsetsCommitted(string groupId, int partitions)
     {
         // Counted by metrics only.
+    }
+
+    public void OffsetMoved(string groupId, TopicPartition partition, long oldPosition, long newPosition)
+    {
+        // Only logged.
     }
 
     public void OffsetsRemoved(string groupId, int partitions)

@@ -114,6 +114,14 @@ internal sealed class RebalanceRules(GroupContext context)
         OnMemberRemoved(group, GroupRebalanceReason.MemberExpired, now);
     }
 
+    /// <summary>Stores an empty generation at once, so that no later coordinator accepts one of the members.</summary>
+    internal void RemoveAllMembers(ClassicGroup group, GroupRebalanceReason reason, in DecisionTime now)
+    {
+        foreach (var memberId in group.Members.Select(static member => member.Id).Concat(group.PendingMembers).ToList())
+            RemoveMember(group, memberId, new MemberDeparture(reason));
+        OnMemberRemoved(group, reason, now);
+    }
+
     /// <summary>Starts or advances a rebalance after a member was removed.</summary>
     internal void OnMemberRemoved(ClassicGroup group, GroupRebalanceReason reason, in DecisionTime now)
     {

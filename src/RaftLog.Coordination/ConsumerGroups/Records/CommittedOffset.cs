@@ -21,4 +21,20 @@ public sealed record CommittedOffset(
     long ExpiresAtMs = -1,
     Guid TopicId = default,
     bool IsMirrored = false
-);
+)
+{
+    /// <summary>The id of the branch to which the position refers (ADR 0044); empty if the topic id is.</summary>
+    public Guid Branch => LaterBranch == Guid.Empty ? TopicId : LaterBranch;
+
+    /// <summary>Empty on a topic's first branch, whose id is the topic id.</summary>
+    internal Guid LaterBranch { get; init; }
+
+    /// <summary>Returns this offset on a branch. Kafka's format for an explicit expiry time cannot name one.</summary>
+    public CommittedOffset On(Guid topicId, Guid branch) =>
+        this with
+        {
+            TopicId = topicId,
+            LaterBranch = branch == topicId ? Guid.Empty : branch,
+            ExpiresAtMs = -1,
+        };
+}

@@ -194,6 +194,7 @@ public static class GroupRecordCodec
             ExpireTimestamp = committed.ExpiresAtMs,
             TopicId = committed.TopicId,
             IsMirrored = committed.IsMirrored,
+            Branch = committed.LaterBranch,
         };
         return Bytes(version, value, version);
     }
@@ -256,6 +257,9 @@ public static class GroupRecordCodec
                     stored.TopicId,
                     stored.IsMirrored
                 )
+                {
+                    LaterBranch = stored.Branch,
+                }
             )
             : null;
     }

@@ -55,16 +55,12 @@ public sealed class ShareGroups
                 [
                     .. _context
                         .Groups.Values.OfType<ShareGroup>()
-                        .SelectMany(
-                            static group => group.Topics,
-                            static (group, topic) =>
-                                new ShareSubscriptions.Row
-                                {
-                                    GroupId = group.Id,
-                                    TopicId = topic.TopicId,
-                                    InitialCount = topic.Partitions.Count,
-                                }
-                        ),
+                        .SelectMany(LiveTopicsOf, static (group, topic) => new ShareSubscriptions.Row
+                            {
+                                GroupId = group.Id,
+                                TopicId = topic.TopicId,
+                                InitialCount = topic.Partitions.Count,
+                            }),
                 ],
             });
 
@@ -154,17 +150,27 @@ public sealed class ShareGroups
             {
                 Epoch = group.Metadata.Epoch,
                 HasMembers = !group.IsEmpty,
-                Topics = group.Topics.ToImmutableDictionary(
-                    static topic => topic.TopicId,
-                    static topic => topic.Partitions.Count
-                ),
+                Topics = LiveTopicsOf(group)
+                    .ToImmutableDictionary(static topic => topic.TopicId, static topic => topic.Partitions.Count),
             },
         };
 
-    internal void RemoveDeletedTopics()
+    /// <summary>
+    /// Moves a group's subscriptions to the topics that have replaced theirs, and drops those of deleted topics. The
+    /// successor's partitions count as added, so a partition without delivery state starts at its first record.
+    /// </summary>
+    /// <param name="nowMs">See <see cref="DeletedTopics.MayForget"/>.</param>
+    internal void FollowTopics(ShareGroup group, long? nowMs)
     {
-        foreach (var group in _context.Groups.Values.OfType<ShareGroup>())
-            RemoveTopics(group, id => !_context.Topics.TryGet(id, out _));
+        List<StoredTopic> topics =
+        [
+            .. group
+                .Topics.Select(topic => SuccessorOf(topic) ?? topic)
+                .Where(topic => !_context.DeletedTopics.MayForget(topic.TopicId, nowMs))
+                .DistinctBy(static topic => topic.TopicId),
+        ];
+        if (!topics.SequenceEqual(group.Topics))
+            group.Write(_context.Decision, new ShareTopicsRecord(group.Id, new() { InitializedTopics = topics }));
     }
 
     internal void Replay(ShareRecord record)
@@ -183,8 +189,18 @@ public sealed class ShareGroups
             group.Write(decision, new ShareTopicsRecord(group.Id, new() { InitializedTopics = topics }));
     }
 
+    private StoredTopic? SuccessorOf(StoredTopic stored) =>
+        _context.DeletedTopics.Contains(stored.TopicId)
+        && _context.Topics.TryGet(stored.TopicName, out var topic)
+        && topic.BranchOf(0).SucceedsAll
+            ? new() { TopicId = topic.Id, TopicName = topic.Name }
+            : null;
+
     private void RemoveTopics(ShareGroup group, Func<Guid, bool> isRemoved) =>
         WriteTopics(_context.Decision, group, [.. group.Topics.Where(topic => !isRemoved(topic.TopicId))]);
+
+    private IEnumerable<StoredTopic> LiveTopicsOf(ShareGroup group) =>
+        group.Topics.Where(topic => !_context.DeletedTopics.Contains(topic.TopicId));
 
     private GroupDecision Decide(in GroupCaller caller, Func<object> respond)
     {

@@ -42,4 +42,8 @@ public sealed partial class OffsetCommitValue
     /// <summary>RaftLog's extension: true if a mirror has copied the offset from its source.</summary>
     [Field("4+", Tag = FieldAttribute.FirstExtensionTag, Ignorable = true)]
     public partial bool IsMirrored { get; set; }
+
+    /// <summary>RaftLog's extension: the partition's branch, unless that is the topic's first.</summary>
+    [Field("4+", Tag = FieldAttribute.FirstExtensionTag + 1, Ignorable = true)]
+    public partial Guid Branch { get; set; }
 }

@@ -1,0 +1,150 @@
+using RaftLog.Coordination.ConsumerGroups.Offsets;
+using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Coordination.Metadata;
+
+namespace RaftLog.Coordination.ConsumerGroups;
+
+/// <summary>
+/// Keeps committed offsets valid when their partitions branch (ADR 0044). An offset stays on its branch, whatever is
+/// committed later, until one decision removes the group's members and moves the offset to the current branch.
+/// </summary>
+/// <remarks>
+/// A coordinator with stale metadata therefore needs no controller. Its members may skip records, but their commits
+/// name the old branch, so the move brings the group back to those records.
+/// </remarks>
+internal sealed class OffsetBranches(GroupContext context)
+{
+    private bool _awaitsTransaction;
+
+    /// <summary>True if <see cref="DecideMoves"/> may have work.</summary>
+    internal bool IsDue { get; set; }
+
+    /// <summary>True if the offset is one of this topic, or of a topic that this one has replaced.</summary>
+    internal static bool Belongs(CommittedOffset committed, TopicImage topic, int partition) =>
+        committed.TopicId == topic.Id
+        || committed.TopicId == Guid.Empty
+        || topic.Branches.GetValueOrDefault(partition)?.SucceedsAll == true;
+
+    /// <summary>Returns an offset as a consumer may use it; null if it belongs to another topic of that name.</summary>
+    internal CommittedOffset? Resolve(string name, int partition, CommittedOffset committed) =>
+        !context.Topics.TryGet(name, out var topic) ? committed
+        : !Belongs(committed, topic, partition) ? null
+        : MayMove(committed, topic, partition) ? Moved(committed, topic, partition)
+        : committed;
+
+    /// <summary>Returns the record of a new commit, on the branch on which the group's members are reading.</summary>
+    internal OffsetRecord RecordOf(OffsetKey key, CommittedOffset offset)
+    {
+        var (groupId, name, partition) = key;
+        if (context.Topics.TryGet(name, out var topic) && (!topic.Branches.IsEmpty || HasLaterBranch()))
+        {
+            if (context.Offsets.AllOf(key).FirstOrDefault(each => IsElsewhere(each, topic, partition)) is { } stored)
+                offset = offset.On(stored.TopicId, stored.Branch);
+            else if (offset.TopicId == topic.Id && topic.Branches.TryGetValue(partition, out var branch))
+                offset = offset.On(topic.Id, branch.Id);
+
+            // The topic may have been replaced since the request looked up its id.
+            IsDue |= offset.TopicId != topic.Id && !_awaitsTransaction;
+        }
+
+        return new(groupId, name, partition, offset);
+
+        bool HasLaterBranch() =>
+            context.Offsets.Find(groupId, name, partition) is { } found && found.LaterBranch != Guid.Empty;
+    }
+
+    internal void TransactionEnded() => IsDue |= _awaitsTransaction;
+
+    /// <summary>Moves all offsets to their partitions' current branches.</summary>
+    /// <param name="removeMembers">Makes a group's consumers give up their positions, and fetch their offsets.</param>
+    internal void DecideMoves(Action<Group> removeMembers)
+    {
+        (IsDue, _awaitsTransaction) = (false, false);
+        foreach (var groupId in context.Offsets.Groups.ToList())
+        {
+            var records = ListMoves(groupId).ToList();
+
+            // The members' records come first, because a large decision can span batches.
+            if (context.TryFind(groupId, out var group) && records.Exists(each => group.IsSubscribedTo(each.Topic)))
+                removeMembers(group);
+            records.ForEach(context.Decision.Append);
+        }
+    }
+
+    private static bool IsElsewhere(CommittedOffset committed, TopicImage topic, int partition) =>
+        Belongs(committed, topic, partition)
+        && (
+            topic.Branches.TryGetValue(partition, out var branch)
+                ? committed.Branch != branch.Id
+                : committed.LaterBranch != Guid.Empty
+        );
+
+    /// <summary>The leader epoch is dropped, because a consumer would wait for one that the branch lacks.</summary>
+    private static CommittedOffset Moved(CommittedOffset committed, TopicImage topic, int partition)
+    {
+        var branch = topic.BranchOf(partition);
+        var position = branch.Resolve(committed.Branch, committed.Position);
+        var isValid =
+            position == committed.Position
+            && !FinishedLetters.ListsOffsetsFrom(branch.SharedEndWith(committed.Branch), position, committed.Metadata);
+        return committed.On(topic.Id, branch.Id) with
+        {
+            Position = position,
+            LeaderEpoch = -1,
+            Metadata = isValid ? committed.Metadata : "",
+        };
+    }
+
+    /// <summary>An unknown branch may be newer than metadata that is not confirmed.</summary>
+    private bool MayMove(CommittedOffset committed, TopicImage topic, int partition) =>
+        IsElsewhere(committed, topic, partition)
+        && (context.ConfirmedTopics is not null || topic.BranchOf(partition).Knows(committed.Branch));
+
+    private IEnumerable<OffsetRecord> ListMoves(string groupId)
+    {
+        HashSet<Guid> successors = [];
+        foreach (var key in context.Offsets.KeysOf(groupId))
+        {
+            if (
+                !context.Topics.TryGet(key.Topic, out var topic)
+                || !context.Offsets.AllOf(key).Any(each => MayMove(each, topic, key.Partition))
+            )
+                continue;
+
+            // A move would supersede the pending offset, although its transaction's output may be committed.
+            if (
+                context.Offsets.IsUnstable(groupId, key.Topic, key.Partition)
+                || context.Offsets.Find(groupId, key.Topic, key.Partition) is not { } stored
+            )
+            {
+                _awaitsTransaction = true;
+                continue;
+            }
+
+            var moved = Moved(stored, topic, key.Partition);
+            if (moved.Position != stored.Position)
+                context.Observer.OffsetMoved(groupId, new(key.Topic, key.Partition), stored.Position, moved.Position);
+            yield return new(groupId, key.Topic, key.Partition, moved);
+            if (stored.TopicId == topic.Id || !successors.Add(topic.Id))
+                continue;
+            foreach (var added in ListNewPartitions(groupId, topic, stored))
+                yield return added;
+        }
+    }
+
+    /// <summary>
+    /// Gives a group offsets in the partitions that have nothing in common with the replaced topic. Its
+    /// <c>auto.offset.reset</c> could skip their records.
+    /// </summary>
+    private IEnumerable<OffsetRecord> ListNewPartitions(string groupId, TopicImage topic, CommittedOffset stored) =>
+        from each in topic.Branches
+        where each.Value.SharedEndWith(stored.TopicId) == 0
+        where !context.Offsets.AllOf(new(groupId, topic.Name, each.Key)).Any(own => Belongs(own, topic, each.Key))
+        let start = stored.On(topic.Id, each.Value.Id) with
+        {
+            Position = each.Value.Start,
+            LeaderEpoch = -1,
+            Metadata = "",
+        }
+        select new OffsetRecord(groupId, topic.Name, each.Key, start);
+}

@@ -1,0 +1,138 @@
+using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Coordination.ConsumerGroups.Share;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Records;
+using RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
+using RaftLog.Protocol;
+
+namespace RaftLog.Coordination.Tests.ConsumerGroups;
+
+/// <summary>Groups after a restore or an unclean election (ADR 0044).</summary>
+public sealed class OffsetBranchTests
+{
+    private const long RestorableMs = 86_400_000;
+
+    private static readonly MetadataImage Before = TestTopics.Image(("t", 1));
+    private static readonly Branch First = Before.TopicsByName["t"].BranchOf(0);
+    private static readonly MetadataImage Elected = WithBranches(Before, First.Fork(Guid.AllBitsSet, sharedEnd: 10));
+
+    private readonly GroupHarness _bench = new(new() { DeletedTopicRetentionMs = RestorableMs });
+
+    public OffsetBranchTests() => Learn(Before);
+
+    [Fact]
+    public void A_consumer_group_loses_its_members_and_continues_at_the_shared_end()
+    {
+        _bench.JoinConsumer("a");
+        _bench.Commit(20, "a", generation: 1, version: 9, metadata: "state at 20");
+
+        Learn(Elected);
+
+        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(25, "a", generation: 1, version: 9));
+        var offset = _bench.FetchOne();
+        Assert.Equal((10, -1, ""), (offset.CommittedOffset, offset.CommittedLeaderEpoch, offset.Metadata));
+    }
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(3_600_000)]
+    public void A_later_commit_stays_where_it_is(long retentionMs)
+    {
+        _bench.Commit(20);
+        Learn(Elected);
+
+        _bench.Commit(25, retentionMs: retentionMs);
+        _bench.Failover();
+        Learn(Elected);
+
+        Assert.Equal(25, _bench.FetchOne().CommittedOffset);
+    }
+
+    [Fact]
+    public void A_stale_coordinator_neither_moves_an_offset_of_a_newer_branch_nor_makes_it_repeat()
+    {
+        _bench.Commit(20);
+        Learn(Elected);
+        _bench.Topics = TopicView.Empty.Next(Before);
+        _bench.Failover();
+
+        _bench.Commit(25);
+        Learn(Elected);
+
+        Assert.Equal(25, _bench.FetchOne().CommittedOffset);
+    }
+
+    [Fact]
+    public void An_open_transaction_keeps_its_offset_until_its_marker()
+    {
+        _bench.Commit(2);
+        _bench.Commit(8, producerId: 7);
+
+        Learn(Elected);
+        _bench.EndTransaction(7, commits: true);
+        _bench.Advance(0);
+
+        Assert.Equal(8, _bench.FetchOne().CommittedOffset);
+        Assert.False(_bench.Machine.HasDueMoves);
+    }
+
+    [Theory]
+    [InlineData(RestorableMs / 2, 5)]
+    [InlineData(RestorableMs * 2, -1)]
+    public void The_offsets_of_a_deleted_topic_are_hidden_while_it_can_be_restored(long waitMs, long expected)
+    {
+        _bench.Commit(5);
+        Learn(MetadataImage.Empty);
+        Assert.Empty(_bench.Fetch(null).Topics);
+
+        _bench.Advance(waitMs);
+        Learn(Restored(partitions: 1));
+
+        Assert.Equal(expected, _bench.FetchOne().CommittedOffset);
+    }
+
+    [Fact]
+    public void A_group_starts_at_the_first_record_of_a_partition_that_the_replaced_topic_lacked()
+    {
+        _bench.Commit(5);
+
+        Learn(Restored(partitions: 2));
+
+        Assert.Equal((5, 3), (_bench.FetchOne().CommittedOffset, _bench.FetchOne(partition: 1).CommittedOffset));
+    }
+
+    [Fact]
+    public void A_share_group_follows_the_restored_topic_from_its_first_record()
+    {
+        _bench.Ask(caller => _bench.Machine.Shares.DecideReset(caller, "queue", [Before.TopicsByName["t"]]));
+
+        Learn(Restored(partitions: 1));
+
+        var view = _bench.Ask(caller => _bench.Machine.Shares.DecideView(caller, "queue")).Is<ShareGroupView>();
+        Assert.Equal([KeyValuePair.Create(TestTopics.IdOf("t", life: 1), 0)], view.Topics);
+    }
+
+    private static MetadataImage Restored(int partitions)
+    {
+        var id = TestTopics.IdOf("t", life: 1);
+        var branches = Enumerable
+            .Range(0, partitions)
+            .Select(index => First.Fork(id, sharedEnd: index == 0 ? 10 : 0) with { Start = 3, UnknownSharedEnd = 0 });
+        return WithBranches(TestTopics.Image([("t", partitions, id, false)]), [.. branches]);
+    }
+
+    private static MetadataImage WithBranches(MetadataImage image, params Branch[] branches) =>
+        MetadataReplay.Apply(
+            image,
+            new BranchesRecord([
+                .. branches.Select((branch, index) => (image.TopicsByName["t"].GroupOf(index), branch)),
+            ])
+        );
+
+    private void Learn(MetadataImage image)
+    {
+        _bench.Topics = _bench.Topics.Next(image);
+        _bench.Apply(_bench.Machine.DecideMetadataConfirmed());
+        _bench.Advance(0);
+    }
+}
