@@ -31,7 +31,6 @@ internal sealed class InMemoryRegistry : ISchemaStore
                 Store = this,
                 Workers = _workers,
                 ClusterId = "",
-                RestoredFrom = null,
                 Token = token,
             }
         );

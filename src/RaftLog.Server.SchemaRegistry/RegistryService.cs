@@ -253,7 +253,8 @@ internal sealed class RegistryService(
                 Store = Coordinator,
                 Workers = _workers,
                 ClusterId = services.Cluster.ClusterId,
-                RestoredFrom = services.Cluster.Image.Backup?.RestoredFrom,
+                History = SchemaDecisions.HistoryOf(services.Cluster.Image),
+                NowMs = services.Now.UnixMs,
                 CheckFormatLevel = services.Cluster.Image.CheckFormatLevel,
                 Token = token,
             }

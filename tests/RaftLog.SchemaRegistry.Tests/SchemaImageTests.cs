@@ -41,9 +41,33 @@ public class SchemaImageTests
         string?[] backups = [null, "first", "first", "second"];
 
         foreach (var (content, backup) in backups.Index())
-            Apply(SchemaDecisions.Register(Image, Checked($"s{content}", content) with { RestoredFrom = backup }));
+            Apply(SchemaDecisions.Register(Image, Checked($"s{content}", content) with { History = backup }));
 
         Assert.Equal([1, 100_002, 100_003, 200_004], Image.Schemas.Keys.Order());
+    }
+
+    [Theory]
+    [InlineData(7)]
+    [InlineData(1_000_000_000)]
+    public void Two_restores_of_one_backup_assign_different_ids(int highestId)
+    {
+        var backup = SchemaImage.Empty.Replay(new HighestIdRecord(highestId));
+        var firstAt = new DateTimeOffset(2027, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+        var (first, second) = (IdAt(firstAt), IdAt(firstAt.AddMinutes(10)));
+
+        Assert.True(first > highestId + 100_000 && second == first + 600, $"{first}, {second}");
+
+        int IdAt(DateTimeOffset time)
+        {
+            var registration = Checked("s", 1) with
+            {
+                CheckedAgainst = backup,
+                History = "b",
+                NowMs = time.ToUnixTimeMilliseconds(),
+            };
+            return SchemaDecisions.Register(backup, registration).Result!.Value.Image.HighestId;
+        }
     }
 
     [Theory]

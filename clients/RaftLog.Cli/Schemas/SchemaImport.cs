@@ -12,9 +12,9 @@ internal sealed class SchemaImport : Verb
 
     /// <summary>
     /// The number of ids to reserve above the source's highest. The source can assign them after the last import, and
-    /// mirrored records and the caches of clients then have them. A restored source skips some ids first.
+    /// mirrored records and the caches of clients then have them.
     /// </summary>
-    private const int IdGap = SchemaDecisions.RestoreIdGap + 100_000;
+    private const int IdGap = 200_000;
 
     private readonly Argument<string> _source = Values.NameArgument(
         "url",

@@ -1,3 +1,5 @@
+using RaftLog.Coordination.Metadata;
+
 namespace RaftLog.Coordination.Schemas;
 
 /// <summary>The records of a change to the registry, and its result.</summary>
@@ -7,14 +9,16 @@ public sealed record SchemaDecision<T>(IReadOnlyList<SchemaRecord> Records, T Re
 /// <param name="CheckedAgainst">The image from which the references and the earlier versions were read.</param>
 /// <param name="Id">The id to import; null to assign one.</param>
 /// <param name="Version">The version to import or to expect; null to assign one.</param>
-/// <param name="RestoredFrom">The backup that the cluster was restored from; null for none.</param>
+/// <param name="History">See <see cref="SchemaDecisions.HistoryOf"/>.</param>
+/// <param name="NowMs">The time, in Unix ms.</param>
 public sealed record Registration(
     string Subject,
     StoredSchema Schema,
     SchemaImage CheckedAgainst,
     int? Id = null,
     int? Version = null,
-    string? RestoredFrom = null
+    string? History = null,
+    long NowMs = 0
 )
 {
     /// <summary>The ids that have no stored layout, but whose text has the layout of <see cref="Schema"/>.</summary>
@@ -27,11 +31,23 @@ public sealed record Registration(
 /// </summary>
 public static class SchemaDecisions
 {
+    /// <summary>The number of ids to skip if the clock is not ahead of the highest id.</summary>
+    private const long RestoreIdGap = 100_000;
+
+    /// <summary>The start of 2026, in Unix seconds.</summary>
+    private const long IdEpochSeconds = 1_767_225_600;
+
     /// <summary>
-    /// The number of ids to skip after a restore. A backup can lack the last registrations, while restored records and
-    /// the caches of clients still have their ids.
+    /// Returns a text that changes whenever the registry may have lost registrations; null if it never has. Records and
+    /// the caches of clients may still have the lost ids, so the next registration skips them.
     /// </summary>
-    public const int RestoreIdGap = 100_000;
+    public static string? HistoryOf(MetadataImage metadata)
+    {
+        var branch = metadata.TopicsByName.GetValueOrDefault(TopicNames.Schemas)?.Branches.GetValueOrDefault(0);
+        return branch is null && metadata.RollbackId == Guid.Empty
+            ? metadata.Backup?.RestoredFrom
+            : $"{metadata.Backup?.RestoredFrom}/{metadata.RollbackId:N}/{branch?.Id:N}";
+    }
 
     /// <summary>Returns the new version and the image with it, or null if the check must be repeated.</summary>
     public static SchemaDecision<(SubjectVersion Key, SchemaImage Image)?> Register(
@@ -59,9 +75,9 @@ public static class SchemaDecisions
                 || (isImport && image.Schemas[id].Layout is null)
             )
             .ToList();
-        var restoredFrom = isImport ? image.RestoredFrom : registration.RestoredFrom;
-        long gap = restoredFrom == image.RestoredFrom ? 0 : RestoreIdGap;
-        var id = registration.Id ?? (equal.Count > 0 ? equal[0] : Next(image.HighestId + gap, "id"));
+        var history = isImport ? image.History : registration.History;
+        var lastUsed = history == image.History ? image.HighestId : SkipLostIds(image.HighestId, registration.NowMs);
+        var id = registration.Id ?? (equal.Count > 0 ? equal[0] : Next(lastUsed, "id"));
         if (image.Schemas.ContainsKey(id) && !equal.Contains(id))
             throw NotPermitted($"The id {id} belongs to a different schema, and cannot be overwritten.");
         var last = image.VersionsOf(subject, withDeleted: true).LastOrDefault().Version;
@@ -74,7 +90,7 @@ public static class SchemaDecisions
         if (image.Find(key) is { } existing && existing.Id != id)
             throw NotPermitted($"The id of {key} is {existing.Id}, and cannot be overwritten.");
 
-        List<SchemaRecord> records = id > image.HighestId ? [new HighestIdRecord(id, restoredFrom)] : [];
+        List<SchemaRecord> records = id > image.HighestId ? [new HighestIdRecord(id, history)] : [];
         if (!image.Schemas.ContainsKey(id))
             records.Add(new SchemaContentRecord(id, isImport ? schema with { Layout = null } : schema));
         records.Add(new SchemaVersionRecord(key, new(id)));
@@ -85,10 +101,7 @@ public static class SchemaDecisions
     public static SchemaDecision<int> ReserveIds(SchemaImage image, int id) =>
         RequireWritable(image, "") != SubjectSettings.Import
             ? throw NotPermitted("The registry is not in IMPORT mode, so the request cannot reserve ids.")
-            : new(
-                id > image.HighestId ? [new HighestIdRecord(id, image.RestoredFrom)] : [],
-                Math.Max(id, image.HighestId)
-            );
+            : new(id > image.HighestId ? [new HighestIdRecord(id, image.History)] : [], Math.Max(id, image.HighestId));
 
     /// <summary>Deletes a subject's versions and settings, and returns the version numbers.</summary>
     public static SchemaDecision<int[]> DeleteSubject(SchemaImage image, string subject, bool isPermanent)
@@ -221,6 +234,17 @@ public static class SchemaDecisions
                 : [new SubjectSettingsRecord(subject, settings == SubjectSettings.None ? null : settings)],
             image.EffectiveSettings(subject)
         );
+
+    /// <summary>
+    /// Returns an id above all that were lost. Two restores of one backup have the same highest id, and know nothing of
+    /// each other, so the result depends on the time. It suffices unless more ids were lost than seconds have passed
+    /// since the previous skip.
+    /// </summary>
+    private static long SkipLostIds(int highestId, long nowMs)
+    {
+        var seconds = Math.Clamp((nowMs / 1000) - IdEpochSeconds, 0, int.MaxValue / 2);
+        return highestId < seconds ? seconds : highestId + RestoreIdGap + (seconds % RestoreIdGap);
+    }
 
     private static int Next(long last, string kind) =>
         last < int.MaxValue

@@ -23,7 +23,7 @@ public sealed record SchemaImage
     public int HighestId { get; private init; }
 
     /// <summary>The last restored backup whose missing ids were skipped; null for none.</summary>
-    public string? RestoredFrom { get; private init; }
+    public string? History { get; private init; }
 
     /// <summary>The estimated memory that this image uses.</summary>
     public long Bytes { get; private init; }
@@ -52,10 +52,10 @@ public sealed record SchemaImage
     public SchemaImage Replay(SchemaRecord record) =>
         record switch
         {
-            HighestIdRecord(var id, var backup) => this with
+            HighestIdRecord(var id, var history) => this with
             {
                 HighestId = Math.Max(HighestId, id),
-                RestoredFrom = backup,
+                History = history,
             },
             SchemaContentRecord(var id, var schema) => Change(id, Schemas.GetValueOrDefault(id), adds: false)
                 .Change(id, schema, adds: true),

@@ -4,7 +4,7 @@ namespace RaftLog.Coordination.Schemas;
 public abstract record SchemaRecord;
 
 /// <summary>The highest id ever assigned. It has its own key, so that it outlives deletion and compaction.</summary>
-/// <param name="RestoredFrom">The last restored backup whose missing ids were skipped; null for none.</param>
+/// <param name="RestoredFrom">The last <see cref="SchemaDecisions.HistoryOf"/> whose lost ids were skipped.</param>
 public sealed record HighestIdRecord(int Id, string? RestoredFrom = null) : SchemaRecord;
 
 /// <summary>Stores the schema with an id, or removes it.</summary>

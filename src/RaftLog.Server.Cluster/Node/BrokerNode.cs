@@ -117,6 +117,9 @@ internal sealed class BrokerNode
     /// <summary>True when this start created the data directory.</summary>
     internal bool IsFirstStart => _storage.Directory.IsNew;
 
+    /// <summary>True if the data directory may be an earlier copy, until the partitions are open.</summary>
+    internal bool WasRolledBack => _storage.Generation.MayHaveLostReplicas;
+
     /// <summary>The clock for everything that does not use <c>Calendar</c>.</summary>
     internal TimeProvider Time { get; }
 
@@ -217,10 +220,13 @@ internal sealed class BrokerNode
     /// <exception cref="BrokerStartException">The seeds run another history of this cluster.</exception>
     internal async Task ConnectAsync(CancellationToken cancellationToken)
     {
-        // Skip rollback detection on a standalone broker. It has no peers to compare with, so its data directory may be
-        // moved or restored freely.
+        // No other broker relies on a standalone broker's votes, so a rollback makes none of its replicas suspect.
         if (_network is null)
+        {
+            await Task.Run(() => _storage.Generation.Increment(), cancellationToken);
             return;
+        }
+
         Peers!.ConnectToSeeds();
         _network.Start(Host.Peers, Calls);
 
@@ -279,8 +285,7 @@ internal sealed class BrokerNode
     /// <summary>Called once all partitions assigned to this broker are open. Blocks the calling thread.</summary>
     internal void OnPartitionsOpened()
     {
-        if (!IsStandalone)
-            _rollbacks.Complete();
+        _rollbacks.Complete();
         _hasOpenedPartitions = true;
     }
 

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
@@ -177,6 +178,8 @@ internal sealed class ClusterMember : IAsyncDisposable
         await _registration.RegisterAsync(Self(endpoints, peer), cancellationToken);
         await CatchUpAsync(cancellationToken);
         await _node.History.MarkJoinedAsync().WaitAsync(cancellationToken);
+        if (_node.WasRolledBack && Metadata.IsController)
+            await RecordRollbackAsync(cancellationToken);
         await Task.Run(_node.OnPartitionsOpened, cancellationToken);
         if (!_node.IsStandalone)
             _registration.StartHeartbeats(_stopping.Token);
@@ -189,6 +192,20 @@ internal sealed class ClusterMember : IAsyncDisposable
             _node.Host.Partitions.Count(),
             (long)Stopwatch.GetElapsedTime(clock).TotalMilliseconds
         );
+    }
+
+    /// <summary>After a rollback of the whole cluster, the first controller is a broker that was rolled back.</summary>
+    private async Task RecordRollbackAsync(CancellationToken cancellationToken)
+    {
+        var id = Guid.NewGuid();
+        try
+        {
+            await Metadata.DecideAsync(machine => BackupDecisions.RecordRollback(machine.Image, id), cancellationToken);
+        }
+        catch (MetadataUnavailableException)
+        {
+            // Another broker has become the controller.
+        }
     }
 
     /// <summary>

@@ -58,7 +58,7 @@ internal sealed class RollbackDetector(
     internal void Complete()
     {
         _isOpen = true;
-        _host!.Rollback.MayHaveLostReplicas = false;
+        _host?.Rollback.MayHaveLostReplicas = false;
         try
         {
             generation.ClearRollback();

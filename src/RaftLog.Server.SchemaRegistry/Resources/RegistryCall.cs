@@ -22,8 +22,10 @@ internal sealed class RegistryCall(RegistryRequest request, Dictionary<string, s
 
     internal required string ClusterId { get; init; }
 
-    /// <summary>The backup that the cluster was restored from; null for none.</summary>
-    internal required string? RestoredFrom { get; init; }
+    /// <inheritdoc cref="SchemaDecisions.HistoryOf"/>
+    internal string? History { get; init; }
+
+    internal long NowMs { get; init; }
 
     /// <summary>Returns the error for a feature that needs a higher format level than the cluster's, or null.</summary>
     internal Func<int, string, string?> CheckFormatLevel { get; init; } = static (_, _) => null;

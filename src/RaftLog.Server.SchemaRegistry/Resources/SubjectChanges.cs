@@ -43,7 +43,15 @@ internal static class SubjectChanges
                     RegistryError.IncompatibleSchema,
                     $"Schema being registered is incompatible with an earlier schema for subject \"{call.Subject}\". {string.Join(' ', reasons)}"
                 );
-            var registration = new Registration(call.Subject, schema.Stored, call.Image, id, version, call.RestoredFrom)
+            var registration = new Registration(
+                call.Subject,
+                schema.Stored,
+                call.Image,
+                id,
+                version,
+                call.History,
+                call.NowMs
+            )
             {
                 IdsWithSameLayout = schema.IdsWithSameLayout,
             };
