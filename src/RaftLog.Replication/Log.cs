@@ -200,6 +200,18 @@ internal static partial class Log
     internal static partial void DiscardingCorruptRange(ILogger logger, string replica, string range);
 
     [LoggerMessage(
+        2116,
+        LogLevel.Warning,
+        "Aborting transactions in {Partition} after an unclean election: producers {Producers} had open transactions, starting at offset {Offset}. Their records are hidden from read_committed consumers, even if they are committed in other partitions"
+    )]
+    internal static partial void ElectionAbortsTransactions(
+        ILogger logger,
+        TopicPartition partition,
+        string producers,
+        Offset offset
+    );
+
+    [LoggerMessage(
         2115,
         LogLevel.Warning,
         "Aborting transactions in {Replica}: producers {Producers} had open transactions at discarded offset {Offset}. Their records before it are hidden from read_committed consumers, even if they were committed"

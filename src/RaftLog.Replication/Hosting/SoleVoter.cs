@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Records;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 
@@ -23,14 +24,15 @@ internal readonly record struct SoleVoter(NodeId Node, JournaledReplica Before, 
 
     /// <summary>
     /// Appends the single-voter configuration, unless an interrupted attempt has already appended it. Then appends
-    /// <paramref name="command"/>, if it is not empty, and closes the log.
+    /// <paramref name="command"/>, if it is not empty, and <paramref name="markers"/>, and closes the log.
     /// </summary>
     /// <exception cref="StorageFailedException">The entries are not durable.</exception>
     internal void WriteLog(
         PartitionLog log,
         PayloadPool payloads,
         DateTimeOffset now,
-        ReadOnlySpan<byte> command = default
+        ReadOnlySpan<byte> command = default,
+        IEnumerable<TransactionMarker>? markers = null
     )
     {
         if (log.LastTerm < Term)
@@ -42,6 +44,19 @@ internal readonly record struct SoleVoter(NodeId Node, JournaledReplica Before, 
             );
         if (!command.IsEmpty)
             Append(log, EntryKind.Command, payloads.Copy(command), now);
+        foreach (var marker in markers ?? [])
+        {
+            var batch = ControlBatch.Build(
+                marker with
+                {
+                    TimestampMs = now.ToUnixTimeMilliseconds(),
+                },
+                log.EndOffset,
+                Term
+            );
+            Append(log, EntryKind.Data, payloads.Copy(batch), now);
+        }
+
         log.Close();
         if (!log.IsClosedDurably)
             throw new StorageFailedException(log.Directory, "the configuration could not be made durable");
@@ -56,6 +71,7 @@ internal readonly record struct SoleVoter(NodeId Node, JournaledReplica Before, 
                 Index = log.LastIndex + 1,
                 Term = Term,
                 BaseOffset = log.EndOffset,
+                RecordSpan = kind == EntryKind.Data ? 1 : 0,
                 AppendTimeMs = now.ToUnixTimeMilliseconds(),
                 Payload = payload,
             },

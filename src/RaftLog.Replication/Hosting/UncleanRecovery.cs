@@ -1,6 +1,9 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Records;
+using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Producers;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Replicas.Recovery;
 using RaftLog.Storage.Disks;
@@ -134,10 +137,39 @@ public sealed class UncleanRecovery
             // Write the entry before saving the term. After a crash in between, the replica cannot start until this
             // method runs again.
             var alone = new SoleVoter(_storage.Directory.NodeId, replica, term);
-            alone.WriteLog(log, _storage.Logs.Pool, _time.GetUtcNow());
+            alone.WriteLog(log, _storage.Logs.Pool, _time.GetUtcNow(), markers: AbortOpenTransactions(log, name));
             _storage.Journal.Save(id, alone.Journaled);
             return true;
         }
+    }
+
+    /// <summary>
+    /// The lost entries may have ended an open transaction, and begun its producer's next. That transaction's commit
+    /// would show aborted records. A mirror's transactions end as they do at its source.
+    /// </summary>
+    private List<TransactionMarker> AbortOpenTransactions(PartitionLog log, TopicPartition name)
+    {
+        var state = new PartitionState(new ProducerLimits(long.MaxValue));
+        try
+        {
+            new StateReplay(log, state).RestoreToLogEnd();
+        }
+        catch
+        {
+            log.Close();
+            throw;
+        }
+
+        if (state.Mirror.State.AwaitsPromotion || state.Producers.FirstOpenOffset is not { } first)
+            return [];
+        List<TransactionMarker> markers = [.. state.AbortOpenTransactions()];
+        Log.ElectionAbortsTransactions(
+            _logger,
+            name,
+            string.Join(", ", markers.Select(static each => each.ProducerId)),
+            first
+        );
+        return markers;
     }
 
     /// <summary>

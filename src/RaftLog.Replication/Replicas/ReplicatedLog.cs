@@ -257,7 +257,7 @@ internal sealed class ReplicatedLog
         }
 
         // This reads the entries after the newest snapshot. The pump has moved to a thread that may block.
-        Replayer.RestoreAfterTruncation();
+        Replayer.RestoreToLogEnd();
         (_replayedIndex, _bytesSinceState) = (_log.LastIndex, Replayer.BytesReplayed);
     }
 

@@ -79,9 +79,9 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
         Restore(saved?.LastIndex > (snapshot?.LastIndex ?? LogIndex.Zero) ? saved : snapshot, corrupt);
     }
 
-    /// <summary>Rolls the state back to the end of the truncated log.</summary>
+    /// <summary>Restores the state as of the end of the log, as after a truncation.</summary>
     /// <inheritdoc cref="RestoreAtOpen" path="/exception"/>
-    internal void RestoreAfterTruncation()
+    internal void RestoreToLogEnd()
     {
         _skipped.RemoveWhere(index => index > log.LastIndex);
         var saved = log.ReadSavedState();

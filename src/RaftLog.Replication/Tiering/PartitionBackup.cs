@@ -39,6 +39,9 @@ public sealed record PartitionBackup
     /// <summary>The exclusive end of the records.</summary>
     public Offset EndOffset => Manifest.EndOffset;
 
+    /// <summary>The term of the leader that wrote the manifest.</summary>
+    public Term Term => Manifest.Term;
+
     /// <summary>The number of offsets that were committed at <see cref="TimeMs"/>, and are not in the backup.</summary>
     public long PendingRecords => Math.Max(0, Manifest.HighWatermark - EndOffset);
 

@@ -61,9 +61,9 @@ public class SurvivorTests
     }
 
     [Theory]
-    [InlineData(false, true, "")]
-    [InlineData(true, false, "7@0")]
-    public void A_transaction_whose_marker_the_survivor_lacks_gets_the_outcome_of_the_producer_s_next_one(
+    [InlineData(false, true, "7@0")]
+    [InlineData(true, false, "7@0 7@2")]
+    public void A_transaction_whose_marker_the_survivor_lacks_is_aborted_whatever_the_producer_s_next_one_does(
         bool commitsFirst,
         bool commitsNext,
         string aborted
@@ -82,12 +82,12 @@ public class SurvivorTests
         Open(cluster, 3);
         cluster.RunUntil(() => cluster[3].Partition().Status.CanServe, 2000, "the survivor leads");
         var after = new TransactionSteps(cluster[3].Partition(), () => cluster.Run(20));
-        Assert.Equal((0, 1), after.Ends);
+        Assert.Equal((2, 2), after.Ends);
 
         after.Write(7, 1);
         after.End(7, commitsNext, timeMs: 2);
 
-        Assert.Equal((ReadStatus.Ok, 3, aborted), after.Read(0));
+        Assert.Equal((ReadStatus.Ok, 4, aborted), after.Read(0));
     }
 
     [Fact]

@@ -102,7 +102,7 @@ public sealed class SegmentRepair : ISegmentReplacement
     /// <summary>
     /// Replaces <see cref="Missing"/>, up to the end of <paramref name="range"/>, with one gap entry per term.
     /// </summary>
-    /// <param name="markers">Take the range's first indexes and offsets. Those that do not fit stay in the queue.</param>
+    /// <param name="markers">Take the range's first indexes and offsets. The rest stay in the queue.</param>
     /// <inheritdoc cref="Step" path="/exception"/>
     public RewriteStatus Discard(LogCorruption range, EpochTable epochs, Queue<TransactionMarker>? markers = null) =>
         Run(() =>
