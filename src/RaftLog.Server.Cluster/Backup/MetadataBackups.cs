@@ -61,31 +61,41 @@ internal sealed class MetadataBackups(ObjectStoreClient store, ConfigLookup conf
     }
 
     /// <summary>
-    /// Deletes the copies that are older than <paramref name="delay"/>. The last copy that has a deleted topic stays
-    /// for <paramref name="deletedTopicDelay"/>, so that the topic can be restored while its objects exist.
+    /// Deletes the copies that are older than <paramref name="delay"/>. Those that a restore of an earlier state needs
+    /// stay for <paramref name="longDelay"/>: the last copy that has a deleted topic, and both copies around a change
+    /// of a topic's configs.
     /// </summary>
-    internal async Task DeleteOldAsync(string id, TimeSpan delay, TimeSpan deletedTopicDelay)
+    internal async Task DeleteOldAsync(string id, TimeSpan delay, TimeSpan longDelay)
     {
         var copies = await ListAsync(id);
-        var old = copies.SkipLast(CopiesKept).TakeWhile(copy => AgeOf(copy) > delay).ToList();
-        if (old.Count == 0)
+        var (expired, old) = (CountOlderThan(longDelay), CountOlderThan(delay));
+        foreach (var copy in copies[..Math.Min(expired, old)])
+            await store.DeleteAsync(FolderOf(id) + copy.Name);
+        if (expired >= old)
             return;
-        var later = await ReadTopicsAsync(copies[old.Count]) ?? [];
-        foreach (var copy in Enumerable.Reverse(old))
+
+        // An unreadable copy is null. It may be needed, and so may its neighbours.
+        (MetadataImage? earlier, var current) = (MetadataImage.Empty, await ReadImageAsync(expired));
+        for (var index = expired; index < old; index++)
         {
-            // A copy that is unreadable now may be the last with a deleted topic.
-            if ((AgeOf(copy) > deletedTopicDelay ? [] : await ReadTopicsAsync(copy)) is not { } topics)
-                continue;
-            if (later.IsSupersetOf(topics))
-                await store.DeleteAsync(FolderOf(id) + copy.Name);
-            later.UnionWith(topics);
+            var later = await ReadImageAsync(index + 1);
+            if (earlier is not null && current is not null && later is not null && IsRedundant(earlier, current, later))
+                await store.DeleteAsync(FolderOf(id) + copies[index].Name);
+            (earlier, current) = (current, later);
         }
 
-        TimeSpan AgeOf(StoredObject copy) => TimeSpan.FromMilliseconds(NowMs - TimeOf(copy).GetValueOrDefault());
+        int CountOlderThan(TimeSpan age) =>
+            copies.SkipLast(CopiesKept).TakeWhile(copy => NowMs - TimeOf(copy) > age.TotalMilliseconds).Count();
 
-        async Task<HashSet<Guid>?> ReadTopicsAsync(StoredObject copy) =>
-            (await TryReadAsync(id, copy, []))?.Image.TopicsById.Keys.ToHashSet();
+        async Task<MetadataImage?> ReadImageAsync(int index) => (await TryReadAsync(id, copies[index], []))?.Image;
     }
+
+    private static bool IsRedundant(MetadataImage earlier, MetadataImage copy, MetadataImage later) =>
+        copy.TopicsById.Values.All(topic =>
+            later.TryGetTopic(topic.Id, out var next)
+            && next.Configs.SequenceEqual(topic.Configs)
+            && (!earlier.TryGetTopic(topic.Id, out var previous) || previous.Configs.SequenceEqual(topic.Configs))
+        );
 
     private static string FolderOf(string id) => $"{id}/metadata/";
 

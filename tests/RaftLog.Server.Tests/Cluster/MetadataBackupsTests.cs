@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
 using RaftLog.Replication.Tiering;
 using RaftLog.Server.Cluster.Backup;
@@ -41,11 +42,34 @@ public sealed class MetadataBackupsTests
 
         time.Advance(hoursLater * Hour);
         bucket.CorruptsRead = () => readsFail;
-        await backups.DeleteOldAsync("backup", delay: Hour, deletedTopicDelay: 24 * Hour);
+        await backups.DeleteOldAsync("backup", delay: Hour, longDelay: 24 * Hour);
         bucket.CorruptsRead = null;
 
         var newestFirst = await backups.ReadAllAsync("backup", []).ToListAsync(cancel);
         var topics = newestFirst.Select(static copy => string.Join(' ', copy.Image.TopicsByName.Keys.Order()));
         Assert.Equal(remaining, string.Join(" | ", topics));
+    }
+
+    [Fact]
+    public async Task The_first_and_the_last_copy_with_the_same_configs_stay()
+    {
+        var (time, cancel) = (new FakeTimeProvider(), TestContext.Current.CancellationToken);
+        var cluster = new TestClusterMetadata(Guid.NewGuid(), StaticConfigs.Empty, static (_, _) => { });
+        var store = new ObjectStoreClient(new MemoryObjectStore(), Hour, time, NullLogger.Instance, cancel);
+        var backups = new MetadataBackups(store, cluster.Configs, time);
+        cluster.CreateOn("orders", [1]);
+        foreach (var (index, retentionMs) in "1112221111".Index())
+        {
+            ConfigChange change = new("retention.ms", $"{retentionMs}");
+            SetTopicConfigsRecord record = new(cluster.Image.TopicsByName["orders"].Id, [change]);
+            await cluster.DecideAsync(_ => new Decision<bool>([record], true), cancel);
+            var copy = new BackedUpMetadata(cluster.Image, index, new Dictionary<string, string>(), null);
+            await backups.WriteAsync("backup", new Term(1), new LogIndex(index), Guid.Empty, copy);
+        }
+
+        await backups.DeleteOldAsync("backup", delay: Hour, longDelay: TimeSpan.MaxValue);
+
+        var newestFirst = await backups.ReadAllAsync("backup", []).ToListAsync(cancel);
+        Assert.Equal([9, 8, 6, 5, 3, 2], newestFirst.Select(static copy => copy.TimeMs));
     }
 }
