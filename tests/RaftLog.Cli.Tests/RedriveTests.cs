@@ -1,5 +1,5 @@
-using RaftLog.Cli.Queues.Redrive;
 using RaftLog.Cli.Tests.Operating;
+using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
 using RaftLog.Records;
 
@@ -187,6 +187,22 @@ public class RedriveTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Letters_whose_redriven_records_are_lost_are_sent_again_after_the_advised_reset()
+    {
+        await QueueAsync(copies: true, "refund");
+        await _scene.DoAsync("queue redrive mailers --yes");
+        await _scene.DoAsync("topic delete orders --yes");
+        await _scene.DoAsync("queue create mailers orders");
+        const string Reset = "group seek mailers.redrive -t dlq.mailers -p 0 --to start";
+
+        (await _scene.RunAsync("queue redrive mailers --yes")).Fails(ExitCode.Conflict, "is gone", _scene.Own(Reset));
+        await _scene.DoAsync($"{Reset} --yes");
+        await _scene.DoAsync("queue redrive mailers --yes --recreated");
+
+        Assert.Contains("refund", await ValuesAsync());
+    }
+
+    [Fact]
     public async Task A_refused_letter_blocks_no_other_and_is_reported_until_it_is_discarded()
     {
         await _scene.DoAsync("queue create mailers orders");
@@ -364,6 +380,19 @@ public class RedriveTests(LiveCluster live)
             Assert.Equal(Array.IndexOf(expected, false), offset);
             Assert.Equal(expected, Enumerable.Range(0, expected.Length).Select(i => finished.Contains(i)));
         }
+    }
+
+    /// <summary>The first case has the format of release 0.3.0. In the second, a range's end overflows.</summary>
+    [Theory]
+    [InlineData("Y2RcwwQA", 311L)]
+    [InlineData("Y2T8DwX1AA", null)]
+    [InlineData("____", null)]
+    public void Finished_letters_are_read_from_earlier_releases_and_checked(string encoded, long? end)
+    {
+        if (end is null)
+            Assert.Throws<FormatException>(() => FinishedLetters.FromCommit(10, $"redrive1:{encoded}"));
+        else
+            Assert.Equal(end, FinishedLetters.FromCommit(10, $"redrive1:{encoded}").End);
     }
 
     private static List<RecordHeader> HeadersOf(string prefix, string[] pairs) =>

@@ -1,6 +1,7 @@
 using RaftLog.Cli.Groups;
 using RaftLog.Client.Reading;
 using RaftLog.Configs;
+using RaftLog.Coordination.ConsumerGroups.Records;
 
 namespace RaftLog.Cli.Queues.Redrive;
 
@@ -13,7 +14,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
 {
     private const int LettersPerCommit = 200;
 
-    /// <summary>Below the default <c>offset.metadata.max.bytes</c>, with room for letters that are refused.</summary>
+    /// <summary>Below the default <c>offset.metadata.max.bytes</c>, with room for refusals and sent records.</summary>
     private const int MetadataLengthMax = 3400;
 
     private readonly HashSet<int> _reportedDeletions = [];
@@ -56,6 +57,9 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
                 report.Add(result);
                 if (result is { Problem: null, Letter.Record: var letter })
                     progress[letter.Partition].Add(letter.Offset, letter.Offset + 1);
+                if (result is { SentAt: { } offset, Letter.Source: { } source })
+                    progress[result.Letter.Record.Partition]
+                        .AddSent(new(source.Topic, source.Partition, offset, LetterSources.ChecksumOf(result.Record)));
             }
 
             await exclusive.CommitAsync(
@@ -95,8 +99,9 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
                     ExitCode.Conflict,
                     "Nothing was sent.",
                     $"Group {ProgressGroup} has finished letters up to offset {progress[partition].End - 1}, but {topic}-{partition} ends at offset {ends[partition]}. The partition has lost letters, as in a restore, and new letters would count as finished.",
-                    $"Make its letters unfinished again, and then select them with --since: raftlog group seek {Phrases.ShellArgument(ProgressGroup)} -t {topic} -p {partition} --to start"
+                    ResetAdvice(partition)
                 );
+            await CheckSentAsync(partition, progress[partition]);
             if (progress[partition].UnfinishedBelow(start) is > 0 and var deleted && _reportedDeletions.Add(partition))
                 run.Terminal.WriteLines(
                     $"Up to {DisplayFormat.Count(deleted, "dead letter")} below offset {start} of {topic}-{partition} cannot be sent: retention or DeleteRecords removed them before a redrive. To keep letters, run: raftlog topic config set {topic} retention.ms=-1 retention.bytes=-1"
@@ -106,6 +111,24 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
 
         return progress;
     }
+
+    /// <summary>Fails if a restore, an unclean election or a promotion has lost records of an earlier run.</summary>
+    private async Task CheckSentAsync(int partition, FinishedLetters finished)
+    {
+        foreach (var sent in finished.Sent)
+        {
+            if (Sources is not null && await Sources.IsLostAsync(sent, run.Token))
+                throw new CliException(
+                    ExitCode.Conflict,
+                    "Nothing was sent.",
+                    $"An earlier redrive wrote offset {sent.Offset} of {sent.Topic}-{sent.Partition}, but that record is gone. The partition has lost records, as in a restore, and their letters count as finished.",
+                    ResetAdvice(partition)
+                );
+        }
+    }
+
+    private string ResetAdvice(int partition) =>
+        $"Make its letters unfinished again, and then select them with --since: raftlog group seek {Phrases.ShellArgument(ProgressGroup)} -t {topic} -p {partition} --to start";
 
     /// <summary>
     /// Reads the unfinished letters that existed at the first call, so that records that fail again wait for the next

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using RaftLog.Records;
 
 namespace RaftLog.Cli.Queues.Redrive;
@@ -18,6 +19,7 @@ internal sealed class LetterProducer(RaftLogClient client, LetterSources sources
     ];
 
     private readonly Dictionary<CompressionCodec, Producer<byte[]?, byte[]?>> _producers = [];
+    private readonly ConcurrentDictionary<ResolvedLetter, long> _offsets = new(ReferenceEqualityComparer.Instance);
 
     public async ValueTask DisposeAsync()
     {
@@ -41,7 +43,7 @@ internal sealed class LetterProducer(RaftLogClient client, LetterSources sources
             // A broker refuses whole batches, so each refused record gets further attempts alone.
             if ((IsRefusal(first) ? await TrySendAloneAsync(result) : first) is not { } failure)
             {
-                results.Add(result);
+                results.Add(_offsets.TryRemove(result, out var offset) ? result with { SentAt = offset } : result);
                 continue;
             }
 
@@ -87,7 +89,7 @@ internal sealed class LetterProducer(RaftLogClient client, LetterSources sources
         try
         {
             var options = new RecordOptions { Partition = source.Partition, Headers = record.Headers };
-            await producer.SendAsync(source.Topic, record.Key, record.Value, options, ct);
+            _offsets[result] = (await producer.SendAsync(source.Topic, record.Key, record.Value, options, ct)).Offset;
             return null;
         }
         catch (RaftLogException e)

@@ -1,5 +1,7 @@
 using RaftLog.Admin;
 using RaftLog.Client.Reading;
+using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Records;
 using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
 
 namespace RaftLog.Cli.Queues.Redrive;
@@ -77,6 +79,39 @@ internal sealed class LetterSources(
         return results;
     }
 
+    internal static uint ChecksumOf(RawRecord record) => Crc32C.Append(Crc32C.Compute(record.Key), record.Value);
+
+    /// <summary>
+    /// True if a record that an earlier run has sent is beyond its partition's end, or another record has its offset.
+    /// Retention and compaction cause neither.
+    /// </summary>
+    internal async Task<bool> IsLostAsync(RedrivenRecord sent, CancellationToken ct)
+    {
+        if (
+            !topics.TryGetValue(sent.Topic, out var topic)
+            || topic.Partitions.ElementAtOrDefault(sent.Partition)?.Leader < 0
+        )
+            return false;
+        if (sent.Partition >= topic.Partitions.Count)
+            return true;
+        try
+        {
+            var (found, end) = await ReadAsync(
+                new(sent.Topic, sent.Partition),
+                [sent.Offset],
+                Isolation.ReadUncommitted,
+                ct
+            );
+            return sent.Offset >= end
+                || (found.TryGetValue(sent.Offset, out var record) && ChecksumOf(record) != sent.Checksum);
+        }
+        catch (RaftLogException e) when (!e.IsRetriable)
+        {
+            // A redrive of letters that have copies needs no Read on their topic.
+            return false;
+        }
+    }
+
     /// <summary>The letter's topic must exist.</summary>
     internal bool IsRecreated(DeadLetter letter) =>
         letter is { TopicId: { } id, Source: { } source } && id != topics[source.Topic].Id;
@@ -107,13 +142,21 @@ internal sealed class LetterSources(
         List<DeadLetter> letters,
         Isolation isolation,
         CancellationToken ct
+    ) =>
+        letters is [{ Source: { } source }, ..]
+            ? (await ReadAsync(source, letters.Select(static l => l.SourceOffset), isolation, ct)).Found
+            : [];
+
+    private async Task<(Dictionary<long, RawRecord> Found, long End)> ReadAsync(
+        TopicPartition source,
+        IEnumerable<long> wanted,
+        Isolation isolation,
+        CancellationToken ct
     )
     {
         Dictionary<long, RawRecord> found = [];
-        if (letters is not [{ Source: { } source }, ..])
-            return found;
         var (start, end) = (await FindAsync(Position.Earliest), await FindAsync(Position.End));
-        List<long> offsets = [.. letters.Select(static l => l.SourceOffset).Where(o => o >= start && o < end).Order()];
+        List<long> offsets = [.. wanted.Where(o => o >= start && o < end).Order()];
         await using var reader = client.CreateReader(
             source.Topic,
             new ReaderOptions<byte[], byte[]> { Isolation = isolation }
@@ -129,7 +172,7 @@ internal sealed class LetterSources(
             }
         }
 
-        return found;
+        return (found, end);
 
         Position At(long offset) => Position.AtOffsets(new Dictionary<int, long> { [source.Partition] = offset });
 
@@ -145,4 +188,7 @@ internal sealed record ResolvedLetter(DeadLetter Letter, RawRecord Record, strin
 {
     /// <summary>Equal for records that replace each other. Null unless the source is known to be compacted.</summary>
     internal (TopicPartition? Source, string Key)? CompactionKey { get; init; }
+
+    /// <summary>The record's offset in its source partition, once it is acknowledged.</summary>
+    internal long? SentAt { get; init; }
 }
