@@ -52,6 +52,7 @@ internal sealed class HostedBroker : IAsyncDisposable
     private readonly ILoggerFactory? _loggers;
     private readonly ClusterNodeSettings? _node;
     private readonly SessionOptions _sessions;
+    private readonly int _formatLevelMax;
     private readonly TestObjectStore? _objectStore;
     private MemoryDisk? _memory;
     private BrokerServer? _server;
@@ -64,6 +65,7 @@ internal sealed class HostedBroker : IAsyncDisposable
     internal HostedBroker(EmbeddedBrokerOptions options, ClusterNodeSettings? node = null)
     {
         _node = node;
+        _formatLevelMax = options.FormatLevelMax;
         _sessions = options.SessionTimeout is { } timeout
             ? Sessions with
             {
@@ -276,5 +278,6 @@ internal sealed class HostedBroker : IAsyncDisposable
             DiskThreads = _memory is null ? null : DiskThreads,
             OpenPeerNetwork = _node is { } node ? self => node.Network.Open(self) : null,
             Sessions = _node is null ? null : _sessions,
+            FormatLevelMax = _formatLevelMax,
         };
 }

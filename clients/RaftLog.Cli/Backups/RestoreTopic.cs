@@ -29,7 +29,7 @@ internal sealed class RestoreTopic : RestoreVerb
     private readonly Option<bool> _replace = new("--replace")
     {
         Description =
-            "Delete the existing topic of the new name, and keep its groups' offsets. Stop its clients first.",
+            "Delete the existing topic of the new name, and keep its groups' offsets. Stop its producers first.",
     };
 
     public RestoreTopic()
@@ -62,7 +62,7 @@ internal sealed class RestoreTopic : RestoreVerb
             { "name", name },
         };
 
-        // The groups' offsets are carried over through the bootstrap servers.
+        // Below format level 9, the groups' offsets are carried over through the bootstrap servers.
         if (replaces)
             await GuessedEndpoint.RequireSameClusterAsync(run, api.Url);
 
@@ -84,19 +84,21 @@ internal sealed class RestoreTopic : RestoreVerb
             await ReadOffsetsAsync();
         }
 
-        async Task<ReplacedOffsets?> ReadOffsetsAsync() =>
-            replaces ? await ReplacedOffsets.ReadAsync(run, name, planned?.Contents?.Partitions ?? []) : null;
+        async Task<Level8ReplacedOffsets?> ReadOffsetsAsync() =>
+            replaces && planned is { KeepsOffsets: false }
+                ? await Level8ReplacedOffsets.ReadAsync(run, name, planned.Contents?.Partitions ?? [])
+                : null;
 
         async Task RestoreAsync()
         {
             var offsets = await ReadOffsetsAsync();
             var receipt = await WarnIfUnconfirmedAsync(run, name, offsets, SendAsync(request, planned is null));
-            if (offsets is not { HasCommits: true })
+            if (offsets is { HasCommits: true })
+                await offsets.CommitAsync(receipt.Contents?.Partitions ?? []);
+            else if (!receipt.KeepsOffsets || (name != topic && !replaces))
                 run.Terminal.WriteInfo(
                     $"Consumer groups have no offsets in {name}. Set them with 'raftlog group seek'."
                 );
-            else
-                await offsets.CommitAsync(receipt.Contents?.Partitions ?? []);
             await api.WaitForRestoreAsync(name);
             await new RestoredGroups(api, name, offsets).ConnectAsync(receipt.ShareGroups ?? []);
             await CheckAsync(api, name, [.. accepted, .. AcceptedAs(name, receipt, accepted)]);
@@ -120,7 +122,7 @@ internal sealed class RestoreTopic : RestoreVerb
     private static async Task<RestoreReceipt> WarnIfUnconfirmedAsync(
         Invocation run,
         string name,
-        ReplacedOffsets? offsets,
+        Level8ReplacedOffsets? offsets,
         Task<RestoreReceipt> restore
     )
     {

@@ -3,7 +3,7 @@ using RaftLog.Admin.Models;
 namespace RaftLog.Cli.Backups;
 
 /// <summary>Connects the groups' coordinators with a restored topic, which has a new topic id.</summary>
-internal sealed class RestoredGroups(BackupApi api, string topic, ReplacedOffsets? replaced)
+internal sealed class RestoredGroups(BackupApi api, string topic, Level8ReplacedOffsets? replaced)
 {
     /// <summary>Subscribes the share groups to the topic, and backs up the groups' new records.</summary>
     /// <param name="restored">The share groups that have state in the topic.</param>

@@ -54,6 +54,9 @@ internal sealed record TopicRestoreRequest(
 /// After the restore of one topic, the share groups that have state in it. A group's coordinator knows of that state
 /// only after a member has subscribed to the topic.
 /// </param>
+/// <param name="KeepsOffsets">
+/// True if the groups' offsets follow a restored topic. False below format level 9, where its deletion removes them.
+/// </param>
 internal sealed record RestoreReceipt(
     bool IsApplied,
     int Brokers,
@@ -62,7 +65,8 @@ internal sealed record RestoreReceipt(
     IReadOnlyDictionary<string, string>? KeptDefaults = null,
     IReadOnlyList<RestoreRewind>? Rewinds = null,
     IReadOnlyList<string>? Warnings = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? ShareGroups = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? ShareGroups = null,
+    bool KeepsOffsets = false
 );
 
 /// <summary>A group that a restore moves back in one partition, so that it skips no record.</summary>

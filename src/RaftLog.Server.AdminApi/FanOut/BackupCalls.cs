@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using RaftLog.Admin;
 using RaftLog.Admin.Models;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.PeerProtocol;
@@ -208,7 +209,10 @@ internal sealed class BackupCalls : IBackupPeers
         BackupStepResult ResultOf(RestoreReport? report) =>
             new(
                 Revision: _cluster.Image.Backup?.Revision.Number ?? 0,
-                Restore: ReceiptOf(report, _cluster.Image.Brokers.Count)
+                Restore: ReceiptOf(report, _cluster.Image.Brokers.Count) with
+                {
+                    KeepsOffsets = _cluster.Image.FormatLevel >= ClusterFeatures.BranchLevel,
+                }
             );
     }
 

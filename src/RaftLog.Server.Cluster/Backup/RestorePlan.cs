@@ -10,6 +10,12 @@ namespace RaftLog.Server.Cluster.Backup;
 /// <param name="SafeMs">The time after which the commits of transactions and redrives are rewound, in Unix ms.</param>
 internal sealed record RestorePlan(IReadOnlyList<RestorePlan.Item> Partitions, string BackupId, long SafeMs)
 {
+    /// <summary>
+    /// The batches that rewind groups, each with its partition of the offsets topic. Null below format level 9, where
+    /// the replicas derive them from <see cref="SafeMs"/>.
+    /// </summary>
+    internal IReadOnlyList<(int Partition, byte[] Batch)>? OffsetBatches { get; init; }
+
     internal static string NewKey(string backupId, Guid random) => $"{backupId}/restore/{random:N}.plan";
 
     /// <exception cref="ObjectStoreException">The plan cannot be read.</exception>
@@ -37,10 +43,26 @@ internal sealed record RestorePlan(IReadOnlyList<RestorePlan.Item> Partitions, s
                     [.. items.Zip(starts, static (item, start) => item with { StartOffset = start })],
                     backupId,
                     reader.ReadNumber()
-                );
+                )
+                {
+                    OffsetBatches = reader.HasMore()
+                        ? reader.ReadList(() => ((int)reader.ReadNumber(), reader.ReadBlob()))
+                        : null,
+                };
             }
         );
     }
+
+    /// <summary>Returns the rewinds that a cluster has not uploaded if it was lost soon after this restore.</summary>
+    internal List<byte[]> BatchesMissingFrom(PartitionBackup offsets) =>
+        Partitions.Any(item => item.Group == offsets.Group && item.EndOffset >= offsets.EndOffset.Value)
+            ?
+            [
+                .. (OffsetBatches ?? [])
+                    .Where(each => each.Partition == offsets.Group.Partition)
+                    .Select(static each => each.Batch),
+            ]
+            : [];
 
     internal Task WriteAsync(ObjectStoreClient store, string key) =>
         store.PutAsync(key, RemoteFormat.Encode(RemoteKind.RestorePlan, writer =>
@@ -49,6 +71,12 @@ internal sealed record RestorePlan(IReadOnlyList<RestorePlan.Item> Partitions, s
                 writer.WriteList([BackupId], writer.Write);
                 writer.WriteList(Partitions, item => writer.WriteNumbers(item.StartOffset));
                 writer.WriteNumbers(SafeMs);
+                if (OffsetBatches is not null)
+                    writer.WriteList(OffsetBatches, each =>
+                    {
+                        writer.WriteNumbers(each.Partition);
+                        writer.WriteBlob(each.Batch);
+                    });
             }));
 
     /// <param name="Topic">The topic's name in the backup.</param>

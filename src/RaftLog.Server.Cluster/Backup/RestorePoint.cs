@@ -35,6 +35,19 @@ internal sealed record RestorePoint(TopicImage Topic, int Index, bool IsUploaded
 
     internal string Name => $"{Topic.Name}-{Index}";
 
+    /// <summary>Returns the branch with which the restored partition starts.</summary>
+    /// <param name="isRelated">
+    /// False if this cluster may have left the backup's history without recording a branch, as in a rollback.
+    /// </param>
+    internal Branch BranchAs(Guid id, bool isRelated = true)
+    {
+        var branch =
+            isRelated && Backup is { } backup
+                ? Topic.Fork(Index, id, backup.Term, backup.EndOffset)
+                : Topic.BranchOf(Index).Fork(id, sharedEnd: 0);
+        return branch with { Start = Backup?.StartOffset.Value ?? 0, UnknownSharedEnd = 0 };
+    }
+
     internal RestorePoint WithProblem(string problem) =>
         this with
         {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using RaftLog.Admin.Planning;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Storage.Objects;
 
@@ -20,6 +21,17 @@ internal sealed record RestoreReport(
     internal IReadOnlyList<GroupRewind> Rewinds { get; init; } = [];
 
     internal IReadOnlyList<string> Warnings { get; init; } = [];
+}
+
+/// <summary>The effect of a restore on the groups' positions.</summary>
+/// <param name="Branches">The branches of the restored partitions, under their new topic ids.</param>
+internal sealed record RestoredPositions(ImmutableArray<(RaftGroupId Group, Branch Branch)> Branches)
+{
+    /// <inheritdoc cref="RestorePlan.SafeMs"/>
+    internal long SafeMs { get; init; } = long.MaxValue;
+
+    /// <inheritdoc cref="RestorePlan.OffsetBatches"/>
+    internal IReadOnlyList<(int Partition, byte[] Batch)>? OffsetBatches { get; init; }
 }
 
 /// <summary>
@@ -58,7 +70,6 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
         };
 
     /// <param name="topics">The new topics, by their ids in the backup.</param>
-    /// <param name="safeMs">See <see cref="RestorePlan.SafeMs"/>.</param>
     /// <param name="acceptance">The accepted problems.</param>
     /// <param name="isDryRun">True to change nothing.</param>
     /// <param name="decide">Creates the topics.</param>
@@ -66,7 +77,7 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
     internal async Task<RestoreReport> RunAsync(
         BackupSurvey survey,
         OrderedDictionary<Guid, NewTopic> topics,
-        long safeMs,
+        RestoredPositions positions,
         Acceptance acceptance,
         bool isDryRun,
         Func<MetadataMachine, RestoreOrder, Decision<RestoreResult>> decide
@@ -85,7 +96,10 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
                 from origin in point.Origins
                 select (topic, origin.BackupId, origin.Topic),
             ]
-        );
+        )
+        {
+            Branches = positions.Branches,
+        };
         var planned = await DecideAsync(machine => decide(machine, order) with { Records = [] });
         var report = new RestoreReport(survey, survey.FindUnaccepted(acceptance), planned.KeptDefaults)
         {
@@ -95,7 +109,7 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
             return report;
 
         survey.RequireAccepted(acceptance);
-        await WritePlanAsync(survey, topics, order, ownId, safeMs);
+        await WritePlanAsync(survey, topics, order, ownId, positions);
 
         // The sources must keep the objects even if this cluster stops, or loses the store, right after its commit.
         await cluster.DecideAsync(machine => BackupDecisions.AddSources(machine.Image, order), CancellationToken.None);
@@ -133,7 +147,7 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
         OrderedDictionary<Guid, NewTopic> topics,
         RestoreOrder order,
         string ownId,
-        long safeMs
+        RestoredPositions positions
     )
     {
         var (nowMs, nonce) = (
@@ -145,10 +159,11 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
                 ? RestorePlan.Item.Of(point, await source.CopyToAsync(ownId, topics[point.Topic.Id].Id, nowMs, nonce))
                 : null
         );
-        await new RestorePlan([.. items.OfType<RestorePlan.Item>()], ownId, safeMs).WriteAsync(
-            backup.Storage.Client,
-            order.Plan
-        );
+        var plan = new RestorePlan([.. items.OfType<RestorePlan.Item>()], ownId, positions.SafeMs)
+        {
+            OffsetBatches = positions.OffsetBatches,
+        };
+        await plan.WriteAsync(backup.Storage.Client, order.Plan);
     }
 
     private async Task<RestoreResult> DecideAsync(Func<MetadataMachine, Decision<RestoreResult>> decide)

@@ -139,8 +139,11 @@ internal sealed class RestoringReplicas(
         if (plan.Partitions.FirstOrDefault(each => each.Group == group) is not { } item)
             return;
         var source = await PartitionBackup.ReadAsync(storage, plan.BackupId, group, item.Manifest);
-        var rewind = name.Topic == TopicNames.ConsumerOffsets ? await GroupOffsetRewind.ReadAsync(plan, source) : null;
-        await _restorer.RestoreAsync(source, name, settings, item.Downloads, rewind?.BuildBatches() ?? []);
+        var appended =
+            name.Topic != TopicNames.ConsumerOffsets ? []
+            : plan.OffsetBatches is not { } batches ? await Level8OffsetRewind.BuildBatchesAsync(plan, source)
+            : batches.Where(each => each.Partition == name.Partition).Select(static each => each.Batch);
+        await _restorer.RestoreAsync(source, name, settings, item.Downloads, appended);
     }
 
     private Task<RestorePlan> ReadPlanAsync(ObjectStoreClient store, string key)

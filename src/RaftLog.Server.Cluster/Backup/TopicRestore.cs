@@ -2,6 +2,7 @@ using RaftLog.Admin.Planning;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication.Shares;
 using RaftLog.Replication.Tiering;
@@ -87,15 +88,18 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             points = Array.ConvertAll(points, static each => each.WithProblem(UploadsDisabled));
         points = WithOwnQueues(order, points);
         var survey = Survey(order, metadata, points);
+        var restored = NewTopicOf(order, points[0]);
+        var branches = Array.ConvertAll(points, point => point.BranchAs(restored.Id, SharesBranches(order.From)));
+        var ofReplacement = existing is null ? [] : await WarnOfReplacementAsync(existing, topic, branches);
         var report = await start.RunAsync(
             survey,
-            new() { [topic.Id] = NewTopicOf(order, points[0]) },
-            long.MaxValue,
+            new() { [topic.Id] = restored },
+            new([.. branches.Select((branch, index) => (new RaftGroupId(restored.Id, index), branch))]),
             new Acceptance(order.Accepted),
             order.IsDryRun,
             (machine, restore) => RestoreDecisions.RestoreTopics(machine, cluster.Configs, restore, existing?.Id)
         );
-        return report with { Warnings = [.. report.Warnings, .. WarningsOf(order, points, isLive, existing)] };
+        return report with { Warnings = [.. report.Warnings, .. WarningsOf(order, points, isLive), .. ofReplacement] };
     }
 
     /// <summary>On any broker, returns the share groups whose state a restored topic starts with.</summary>
@@ -115,21 +119,47 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
     private static List<string> ShareGroupsOf(IEnumerable<PartitionBackup?> partitions) =>
         [.. partitions.OfType<PartitionBackup>().SelectMany(ShareRewind.GroupsOf).Distinct()];
 
-    private static IEnumerable<string> WarningsOf(
-        TopicRestoreOrder order,
-        RestorePoint[] points,
-        bool isLive,
-        TopicImage? existing
-    )
+    private static IEnumerable<string> WarningsOf(TopicRestoreOrder order, RestorePoint[] points, bool isLive)
     {
         var mayLackRecords = order.BeforeMs is null ? !isLive : !points[0].IsUploaded;
         if (mayLackRecords && points.Min(static each => each.CompleteMs) is > 0 and var completeMs)
             yield return $"Records that were written after {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(completeMs))} may not have been uploaded.";
-        if (existing is not null && existing.Id != points[0].Topic.Id)
-            yield return $"The existing topic {existing.Name} has another id than the topic in the backup. The offsets of its groups may refer to other records, and skip restored ones. Check them, and set them with 'raftlog group seek'.";
         var groups = ShareGroupsOf(points.Select(static each => each.Backup));
         if (groups.Count > 0 && (!isLive || order.BeforeMs is not null))
             yield return $"These share groups continue from their state in the backup: {string.Join(", ", groups)}. If one was deleted meanwhile, delete it again, because its state may hold back retention.";
+    }
+
+    /// <summary>
+    /// True if equal branch ids mean equal records here and in a backup. A rollback starts a new folder, but no branch.
+    /// </summary>
+    private bool SharesBranches(string backupId) =>
+        cluster.Image.Backup is { } own
+        && (backupId == own.Id || (backupId == own.RestoredFrom && own.PreviousId is null));
+
+    /// <summary>Reports the records that a replacement drops, and so the offsets to which groups go back.</summary>
+    private async Task<string[]> WarnOfReplacementAsync(TopicImage existing, TopicImage stored, Branch[] branches)
+    {
+        if (cluster.Image.FormatLevel < ClusterFeatures.BranchLevel)
+            return existing.Id == stored.Id
+                ? []
+                :
+                [
+                    $"The existing topic {existing.Name} has another id than the topic in the backup. The offsets of its groups may refer to other records, and skip restored ones. Check them, and set them with 'raftlog group seek'.",
+                ];
+
+        var ends = (await ReadLeadersAsync()).ToLookup(static each => each.Partition, static each => each.End);
+        var dropped =
+            from index in Enumerable.Range(0, Math.Min(branches.Length, existing.Partitions.Length))
+            let current = existing.BranchOf(index)
+            let position = branches[index].Replacing(current).Resolve(current.Id, long.MaxValue)
+            where ends[PartitionId.Of(existing.GroupOf(index))].DefaultIfEmpty(long.MaxValue).Max() > position
+            select $"{existing.Name}-{index} at offset {position}";
+        return dropped.ToList() is [_, ..] partitions
+            ?
+            [
+                $"The replacement drops the existing records starting in {string.Join(", ", partitions)}. Groups that have read further go back to there. If a processor wrote the dropped records, rewind its group with 'raftlog group seek'.",
+            ]
+            : [];
     }
 
     /// <summary>

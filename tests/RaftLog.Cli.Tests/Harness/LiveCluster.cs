@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using RaftLog.Cli.Tests;
+using RaftLog.Configs;
 using RaftLog.Server.Configuration;
 using RaftLog.Testing;
 
@@ -34,6 +35,7 @@ public sealed class LiveCluster : IAsyncLifetime
     private bool _isSteady = true;
     private TimeSpan? _uploadInterval;
     private TimeSpan? _stableAfter;
+    private int _formatLevel = ClusterFeatures.FormatLevelMax;
 
     internal TestCluster Cluster { get; private set; } = null!;
 
@@ -64,7 +66,8 @@ public sealed class LiveCluster : IAsyncLifetime
         TestObjectStore? store = null,
         TimeSpan? uploadInterval = null,
         TimeSpan? stableAfter = null,
-        LiveCluster? mirrorSource = null
+        LiveCluster? mirrorSource = null,
+        int formatLevel = ClusterFeatures.FormatLevelMax
     )
     {
         var live = new LiveCluster
@@ -73,6 +76,7 @@ public sealed class LiveCluster : IAsyncLifetime
             _isSteady = isSteady,
             _uploadInterval = uploadInterval,
             _stableAfter = stableAfter,
+            _formatLevel = formatLevel,
             Store = store,
             MirrorSource = mirrorSource,
         };
@@ -112,6 +116,7 @@ public sealed class LiveCluster : IAsyncLifetime
                 AutoCreateTopics = false,
                 ObjectStore = Store,
                 SessionTimeout = sessionTimeout,
+                FormatLevelMax = _formatLevel,
                 Alter = options =>
                 {
                     Alter(options, token);

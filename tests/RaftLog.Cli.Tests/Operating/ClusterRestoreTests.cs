@@ -216,6 +216,23 @@ public class ClusterRestoreTests
     }
 
     [Fact]
+    public async Task An_offset_below_the_restored_records_moves_to_the_first()
+    {
+        var (store, lost) = await LoseAsync(static async scene =>
+        {
+            await scene.DoAsync("topic trim orders --before end --yes");
+            await scene.DoAsync("produce orders --partition 0", "unprocessed\n");
+            await UploadAsync(scene, scene.Orders);
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        var outcome = await live.Administrator().DoAsync("cluster restore");
+
+        Assert.Equal([2, 2, 2], (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct)).Values);
+        Assert.Contains("they were trimmed", outcome.Out + outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_group_whose_offsets_belong_to_an_earlier_topic_starts_at_the_first_restored_record()
     {
         var (store, lost) = await LoseAsync(static async scene =>
@@ -233,28 +250,8 @@ public class ClusterRestoreTests
         Assert.Contains("created again", outcome.Out + outcome.Error, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task An_offset_below_the_restored_records_is_reported_unless_it_is_current(bool isCurrent)
-    {
-        var (store, lost) = await LoseAsync(async scene =>
-        {
-            await scene.DoAsync("topic trim orders --before end --yes");
-            await scene.DoAsync("produce orders --partition 0", "unprocessed\n");
-            if (!isCurrent)
-                await CommitAsync(scene, (2, ""), (2, ""), (2, ""));
-            await (isCurrent ? BackupTests.BackUpAsync(scene) : UploadAsync(scene, scene.Orders));
-        });
-        await using var live = await LiveCluster.StartAsync(1, store: store);
-
-        var outcome = await live.Administrator().DoAsync("cluster restore --dry-run");
-
-        Assert.Equal(!isCurrent, outcome.Error.Contains(lost.Own("billing in orders"), StringComparison.Ordinal));
-    }
-
     [Fact]
-    public async Task No_restore_claims_to_keep_the_offsets_of_an_excluded_topic()
+    public async Task An_excluded_topic_gets_its_offsets_when_it_is_restored_later()
     {
         var (store, lost) = await LoseAsync();
         var source = store.Store.Objects.Keys.First().Split('/')[0];
@@ -265,10 +262,10 @@ public class ClusterRestoreTests
         await shell.UntilAsync(lost.Own("group describe billing"), outcome =>
             !outcome.Out.Contains(lost.Orders, StringComparison.Ordinal)
         );
-        var topic = await shell.DoAsync($"topic restore {lost.Orders} --from={source} --replace --yes");
+        await shell.DoAsync($"topic restore {lost.Orders} --from={source} --replace --yes");
 
         Assert.DoesNotContain(lost.Billing, cluster.Out, StringComparison.Ordinal);
-        Assert.Contains("have no offsets", topic.Error, StringComparison.Ordinal);
+        Assert.Equal([(1, ""), (1, ""), (1, "")], await ListCommitsAsync(live, lost));
     }
 
     [Fact]
@@ -345,14 +342,6 @@ public class ClusterRestoreTests
         var outcome = await live.Administrator().DoAsync(lost.Own("queue redrive mailers --yes"));
 
         Assert.Contains($"{unsent} dead letters", outcome.Out, StringComparison.Ordinal);
-    }
-
-    private static async Task UploadAsync(CliScenario scene, string topic)
-    {
-        var member = scene.Live.Cluster[1].Server!.Member;
-        var image = member.Metadata.Image.TopicsByName[topic];
-        var partitions = image.Partitions.Select(each => new Server.Cluster.PartitionId(image.Id, each.Index));
-        Assert.Empty((await member.Backup!.BackUpAsync(new(Partitions: [.. partitions]), Ct)).Incomplete);
     }
 
     private static IEnumerable<string> KeysWith(TestObjectStore store, string value) =>

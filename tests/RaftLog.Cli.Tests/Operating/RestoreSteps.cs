@@ -1,4 +1,5 @@
 using RaftLog.Cli.Groups;
+using RaftLog.Configs;
 using RaftLog.Primitives;
 using RaftLog.Testing;
 
@@ -59,14 +60,43 @@ internal static class RestoreSteps
     }
 
     internal static async Task<(TestObjectStore Store, CliScenario Scene)> LoseAsync(
-        Func<CliScenario, Task>? more = null
+        Func<CliScenario, Task>? more = null,
+        int formatLevel = ClusterFeatures.FormatLevelMax
     )
     {
         // A periodic upload would add what the test means to lose.
         var store = new TestObjectStore();
-        await using var live = await LiveCluster.StartAsync(1, store: store, uploadInterval: TimeSpan.FromDays(1));
+        await using var live = await LiveCluster.StartAsync(
+            1,
+            store: store,
+            uploadInterval: TimeSpan.FromDays(1),
+            formatLevel: formatLevel
+        );
         var scene = await BackedUpAsync(live);
         await (more?.Invoke(scene) ?? Task.CompletedTask);
         return (store, scene);
+    }
+
+    internal static async Task UploadAsync(CliScenario scene, string topic)
+    {
+        var member = scene.Live.Cluster[1].Server!.Member;
+        var image = member.Metadata.Image.TopicsByName[topic];
+        var partitions = image.Partitions.Select(each => new Server.Cluster.PartitionId(image.Id, each.Index));
+        Assert.Empty((await member.Backup!.BackUpAsync(new(Partitions: [.. partitions]), Ct)).Incomplete);
+    }
+
+    /// <summary>Completes when a restore has stored its plan. The store's requests then wait for a task.</summary>
+    internal static Task HoldAfterPlanAsync(TestObjectStore store, Task released)
+    {
+        TaskCompletionSource planned = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        store.Store.Intercept = async (_, effect, ct) =>
+        {
+            effect();
+            if (!store.Store.Objects.Keys.Any(static key => Path.GetExtension(key) == ".plan"))
+                return;
+            planned.TrySetResult();
+            await released.WaitAsync(ct);
+        };
+        return planned.Task.WaitAsync(RunningCommand.WaitTimeout, Ct);
     }
 }

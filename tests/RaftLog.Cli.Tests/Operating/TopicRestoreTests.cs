@@ -1,3 +1,4 @@
+using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
 using RaftLog.Testing;
 using static RaftLog.Cli.Tests.Operating.RestoreSteps;
@@ -22,7 +23,7 @@ public class TopicRestoreTests
         (await scene.RunAsync("topic restore orders")).Fails(ExitCode.Conflict, "2 topics", topicId);
         (await scene.RunAsync($"topic restore orders --id={topicId}")).Fails(ExitCode.Conflict, "--replace");
         var preview = await scene.DoAsync($"topic restore orders --id={topicId} --replace --dry-run");
-        Assert.Contains("may refer to other records", preview.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("drops the existing records", preview.Error, StringComparison.Ordinal);
         await scene.DoAsync($"topic restore orders --id={topicId} --as payments --from={id}");
 
         await scene.DoAsync("produce payments --partition 0", "new\n");
@@ -63,61 +64,101 @@ public class TopicRestoreTests
     }
 
     [Fact]
-    public async Task An_active_group_rejects_a_replacement_and_its_dry_run()
+    public async Task A_deleted_topic_comes_back_with_its_offsets()
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
         var scene = await BackedUpAsync(live);
-        await using var consumer = live.Client.CreateConsumer<string, string>(
-            new() { GroupId = scene.Billing, Topics = [scene.Orders] }
-        );
-        await using var batches = consumer.ReadBatchesAsync(Ct).GetAsyncEnumerator(Ct);
-        Assert.True(await batches.MoveNextAsync());
+        await scene.DoAsync("topic delete orders --yes");
+        Assert.Empty(await ListCommitsAsync(live, scene));
 
-        (await scene.RunAsync("topic restore orders --replace --dry-run")).Fails(ExitCode.Conflict, "is active");
-        (await scene.RunAsync("topic restore orders --replace --yes")).Fails(ExitCode.Conflict, "is active");
+        await scene.DoAsync("topic restore orders");
+
+        Assert.Equal([(1, ""), (1, ""), (1, "")], await ListCommitsAsync(live, scene));
     }
 
     [Fact]
-    public async Task A_consumer_that_starts_during_a_replacement_costs_no_other_group_its_offsets()
+    public async Task A_running_consumer_gets_the_new_records_at_the_offsets_that_a_replacement_reuses()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var before = TimeAfter(TimeSpan.Zero);
+        await scene.DoAsync("produce orders --partition 0", "dropped\ndropped\n");
+        await using var consumer = live.Client.CreateConsumer<string, string>(
+            new() { GroupId = scene.Billing, Topics = [scene.Orders] }
+        );
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        deadline.CancelAfter(RunningCommand.WaitTimeout);
+        await using var records = consumer.ReadAsync(deadline.Token).GetAsyncEnumerator(deadline.Token);
+        while (await records.MoveNextAsync() && records.Current.Offset < 3)
+            continue;
+
+        var outcome = await scene.DoAsync($"topic restore orders --replace --before {before} --yes");
+        await scene.DoAsync("produce orders --partition 0", "first new\nsecond new\nthird new\n");
+
+        Assert.Contains($"{scene.Orders}-0 at offset 2", outcome.Error, StringComparison.Ordinal);
+        while (
+            await records.MoveNextAsync() && !(records.Current.Value ?? "").EndsWith("new", StringComparison.Ordinal)
+        )
+            continue;
+        Assert.Equal("first new", records.Current.Value);
+    }
+
+    [Fact]
+    public async Task An_interrupted_replacement_keeps_the_offsets()
     {
         var store = new TestObjectStore();
         await using var live = await LiveCluster.StartAsync(1, store: store);
         var scene = await BackedUpAsync(live);
-        var (admin, shipping) = (live.Client.Admin, scene.Own("shipping"));
-        await admin.AlterGroupOffsetsAsync(shipping, await admin.ListGroupOffsetsAsync(scene.Billing, Ct), Ct);
-        TaskCompletionSource joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        var planned = HoldAfterPlanAsync(store, joined.Task);
-        var restore = scene.RunAsync("topic restore orders --replace --yes");
-        await planned;
-        await using var consumer = live.Client.CreateConsumer<string, string>(
-            new() { GroupId = scene.Billing, Topics = [scene.Orders] }
-        );
-        await using var batches = consumer.ReadBatchesAsync(Ct).GetAsyncEnumerator(Ct);
-        Assert.True(await batches.MoveNextAsync());
-
-        joined.SetResult();
-        var outcome = await restore;
-
-        Assert.Equal([1, 1, 1], (await admin.ListGroupOffsetsAsync(shipping, Ct)).Values);
-        outcome.Fails(ExitCode.Failed, "was replaced", scene.Billing);
-    }
-
-    [Fact]
-    public async Task An_interrupted_replacement_warns_that_it_may_take_effect()
-    {
-        var store = new TestObjectStore();
-        await using var live = await LiveCluster.StartAsync(1, store: store);
-        var scene = await BackedUpAsync(live);
+        var replaced = (await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Id;
         TaskCompletionSource interrupted = new(TaskCreationOptions.RunContinuationsAsynchronously);
         var planned = HoldAfterPlanAsync(store, interrupted.Task);
         var restore = scene.Shell.Start(scene.Own("topic restore orders --replace --yes"));
         await planned;
 
-        var outcome = await restore.InterruptAsync();
+        (await restore.InterruptAsync()).Expect(ExitCode.Interrupted);
         interrupted.SetResult();
 
-        outcome.Expect(ExitCode.Interrupted);
-        Assert.Contains("may still take effect. If it does, the groups lose", outcome.Error, StringComparison.Ordinal);
+        await scene.Shell.UntilAsync(scene.Own("topic describe orders -o json"), outcome =>
+            outcome.ExitCode == ExitCode.Success
+            && !outcome.Out.Contains(replaced.ToKafkaString(), StringComparison.Ordinal)
+        );
+        Assert.Equal([(1, ""), (1, ""), (1, "")], await ListCommitsAsync(live, scene));
+    }
+
+    [Fact]
+    public async Task A_queue_starts_at_the_first_record_of_a_copy_that_replaces_its_topic()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("topic restore orders --as payments");
+        await scene.DoAsync("queue create mailers orders --from end");
+
+        await scene.DoAsync("topic restore payments --as orders --replace --yes");
+
+        await TakeAsync(live, scene, static job => job.AcceptAsync());
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("new\nnew\nnew\n")]
+    public async Task A_redrive_notices_that_a_replacement_has_dropped_its_records(string laterRecords)
+    {
+        const string Redrive = "queue redrive mailers --yes";
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders");
+        await TakeAsync(live, scene, static job => job.RejectAsync());
+        await scene.DoAsync("consume dlq.mailers -n 6");
+        await BackupTests.BackUpAsync(scene);
+        var before = TimeAfter(TimeSpan.Zero);
+        await scene.DoAsync(Redrive);
+        await scene.DoAsync(Redrive);
+
+        await scene.DoAsync($"topic restore orders --replace --before {before} --yes");
+        for (var partition = 0; partition < 3; partition++)
+            await scene.DoAsync($"produce orders --partition {partition}", laterRecords);
+
+        (await scene.RunAsync(Redrive)).Fails(ExitCode.Conflict, "has lost records", "group seek");
     }
 
     [Fact]
@@ -180,7 +221,8 @@ public class TopicRestoreTests
 
         await scene.DoAsync($"topic restore orders --id={topicId} --replace --yes");
 
-        Assert.Equal([(0, ""), (0, ""), (0, "")], await ListCommitsAsync(live, scene));
+        // The other two partitions still have the deleted topic's offsets.
+        Assert.Equal([(0, ""), (1, ""), (1, "")], await ListCommitsAsync(live, scene));
     }
 
     [Fact]
@@ -188,7 +230,7 @@ public class TopicRestoreTests
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
         var scene = await BackedUpAsync(live);
-        var redriven = new Cli.Queues.Redrive.FinishedLetters();
+        var redriven = new FinishedLetters();
         redriven.Add(1, 3);
         await CommitAsync(scene, (1, "kept"), (5, "beyond the end"), redriven.ToCommit());
 
@@ -224,22 +266,6 @@ public class TopicRestoreTests
         await scene.DoAsync("topic delete orders --yes");
         var preview = await scene.DoAsync($"topic restore orders --id={topicId} --dry-run");
         Assert.Contains(scene.Own("in the backup: mailers"), preview.Error, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_copy_that_replaces_a_queue_warns_that_the_share_group_has_no_state()
-    {
-        await using var live = await LiveCluster.StartAsync(1, store: new());
-        var scene = await CliScenario.SetAsync(live, hasGroup: false);
-        await scene.DoAsync("queue create mailers orders");
-        var inPlace = await scene.DoAsync("topic restore orders --replace --yes");
-        await scene.CreateAsync(scene.Payments);
-        await scene.DoAsync("produce payments", "payment\n");
-
-        var copied = await scene.DoAsync("topic restore payments --as orders --replace --yes");
-
-        Assert.DoesNotContain("have no state", inPlace.Error, StringComparison.Ordinal);
-        Assert.Contains(scene.Own("skip or repeat its records: mailers"), copied.Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -440,27 +466,6 @@ public class TopicRestoreTests
         Assert.Equal("intact\n", (await scene.DoAsync("consume payments -p 0 --until end")).Out);
     }
 
-    [Theory]
-    [InlineData("describe", "describe")]
-    [InlineData("describe", "read")]
-    [InlineData("read", "describe")]
-    [InlineData("read", null)]
-    public async Task A_user_that_cannot_keep_the_offsets_replaces_nothing(string onGroup, string? onTopic)
-    {
-        await using var live = await LiveCluster.StartAsync(1, store: new());
-        var scene = await BackedUpAsync(live);
-        var alice = await OperatorScenario.AliceAsync(scene);
-        await scene.DoAsync("acl add --user alice --operation alter --cluster");
-        await scene.DoAsync($"acl add --user alice --operation {onGroup} --group billing");
-        if (onTopic is not null)
-            await scene.DoAsync($"acl add --user alice --operation {onTopic} --topic orders");
-
-        var outcome = await alice.RunAsync(scene.Own("topic restore orders --replace --yes"));
-
-        Assert.Equal([(1, ""), (1, ""), (1, "")], await ListCommitsAsync(live, scene));
-        outcome.Fails(ExitCode.NotAuthorized);
-    }
-
     [Fact]
     public async Task A_time_whose_metadata_is_swept_restores_the_partitions_that_an_older_copy_lacks()
     {
@@ -481,21 +486,6 @@ public class TopicRestoreTests
 
         List<string> ListCopies() =>
             [.. store.Store.Objects.Keys.Where(static key => Path.GetExtension(key) == ".metadata")];
-    }
-
-    /// <summary>Completes when a restore has stored its plan. The store's requests then wait for a task.</summary>
-    private static Task HoldAfterPlanAsync(TestObjectStore store, Task released)
-    {
-        TaskCompletionSource planned = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        store.Store.Intercept = async (_, effect, ct) =>
-        {
-            effect();
-            if (!store.Store.Objects.Keys.Any(static key => Path.GetExtension(key) == ".plan"))
-                return;
-            planned.TrySetResult();
-            await released.WaitAsync(ct);
-        };
-        return planned.Task.WaitAsync(RunningCommand.WaitTimeout, Ct);
     }
 
     private static string TimeAfter(TimeSpan span) =>

@@ -1,15 +1,15 @@
 using RaftLog.Admin.Models;
 using RaftLog.Cli.Groups;
-using RaftLog.Cli.Queues.Redrive;
 using RaftLog.Client.Reading;
+using RaftLog.Coordination.ConsumerGroups.Records;
 
 namespace RaftLog.Cli.Backups;
 
 /// <summary>
-/// Carries the groups over to a restored topic. Deleting the old topic deletes the consumer groups' offsets, and makes
-/// the coordinator forget that share groups read the topic.
+/// Carries the groups over to a restored topic, in a cluster below format level 9. There, deleting the old topic
+/// deletes the consumer groups' offsets, and makes the coordinator forget that share groups read the topic.
 /// </summary>
-internal sealed class ReplacedOffsets
+internal sealed class Level8ReplacedOffsets
 {
     private readonly Invocation _run;
     private readonly RaftLogClient _client;
@@ -18,7 +18,7 @@ internal sealed class ReplacedOffsets
     private readonly List<string> _shareGroups = [];
     private HashSet<int> _recreated = [];
 
-    private ReplacedOffsets(Invocation run, RaftLogClient client, string topic) =>
+    private Level8ReplacedOffsets(Invocation run, RaftLogClient client, string topic) =>
         (_run, _client, _topic) = (run, client, topic);
 
     internal bool HasCommits => _commits.Count > 0;
@@ -31,13 +31,13 @@ internal sealed class ReplacedOffsets
     /// <exception cref="CliException">
     /// A group that has offsets in the topic is active, so they could not be set.
     /// </exception>
-    internal static async Task<ReplacedOffsets> ReadAsync(
+    internal static async Task<Level8ReplacedOffsets> ReadAsync(
         Invocation run,
         string topic,
         IReadOnlyList<BackupPartition> planned
     )
     {
-        var offsets = new ReplacedOffsets(run, await run.ConnectAsync(), topic);
+        var offsets = new Level8ReplacedOffsets(run, await run.ConnectAsync(), topic);
         var hasConsumerGroups = false;
         await foreach (var group in offsets._client.Admin.ListGroupsAsync(run.Token))
         {

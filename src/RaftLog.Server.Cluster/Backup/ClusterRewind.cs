@@ -1,0 +1,171 @@
+using RaftLog.Configs;
+using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Replication.Tiering;
+using RaftLog.Storage.Objects;
+
+namespace RaftLog.Server.Cluster.Backup;
+
+/// <summary>
+/// Plans the positions of all groups in a restored cluster. Partitions end at different moments, so a group could be
+/// past input whose output is lost. An instance plans one restore.
+/// </summary>
+internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata cluster)
+{
+    internal List<GroupRewind> Changes { get; } = [];
+
+    internal List<string> Warnings { get; } = [];
+
+    /// <param name="keepsPositions">True to rewind no group for the sake of its output.</param>
+    /// <returns>The survey with the rewound share groups, and the consumer groups' positions.</returns>
+    internal async Task<(BackupSurvey, RestoredPositions)> PlanAsync(BackupSurvey survey, bool keepsPositions)
+    {
+        if (!keepsPositions)
+        {
+            var queues = await Concurrently.SelectAsync(
+                survey.Partitions,
+                new QueueRewind(storage, cluster.Configs, survey).ApplyAsync
+            );
+            survey = survey with { Partitions = Array.ConvertAll(queues, static each => each.Point) };
+            Changes.AddRange(queues.SelectMany(static each => each.Changes));
+        }
+
+        var (safeMs, branchId) = (keepsPositions ? long.MaxValue : SafeTimeOf(survey), cluster.NewTopicId());
+        var branches = survey.Partitions.ToDictionary(
+            static point => (point.Topic.Name, point.Index),
+            point => (TopicId: point.Topic.Id, Branch: point.BranchAs(branchId))
+        );
+        var hasBranches = cluster.Image.FormatLevel >= ClusterFeatures.BranchLevel;
+        var earlier = hasBranches ? await ReadEarlierPlanAsync(survey.Metadata.Image) : null;
+
+        // A commit in the last millisecond may have followed the upload of its output.
+        var shards = await Concurrently.SelectAsync(
+            [
+                .. from point in survey.Partitions
+                let stored = point.Backup
+                where stored is not null && point.Topic.Name == TopicNames.ConsumerOffsets
+                select (Backup: stored, point.CompleteMs),
+            ],
+            shard =>
+                hasBranches
+                    ? PlanShardAsync(shard.Backup, keepsPositions ? safeMs : safeMs - 1, branches, earlier)
+                    : PlanLevel8ShardAsync(shard.Backup, safeMs, survey, shard.CompleteMs)
+        );
+        Report(survey, shards);
+        var rows = branches.Select(static each =>
+            (new RaftGroupId(each.Value.TopicId, each.Key.Index), each.Value.Branch)
+        );
+        var positions = new RestoredPositions([.. rows])
+        {
+            SafeMs = safeMs,
+            OffsetBatches = hasBranches ? [.. shards.SelectMany(static each => each.Batches)] : null,
+        };
+        return (survey, positions);
+    }
+
+    private static async Task<Shard> PlanShardAsync(
+        PartitionBackup offsets,
+        long safeMs,
+        Dictionary<(string Topic, int Partition), (Guid TopicId, Branch Branch)> branches,
+        RestorePlan? earlier
+    )
+    {
+        var history = await CommitHistory.ReadAsync(offsets, safeMs, static _ => true);
+        var pending = earlier?.BatchesMissingFrom(offsets) ?? [];
+        pending.ForEach(history.AddRewinds);
+        var shard = new Shard(offsets.Group.Partition, history, GroupOffsetRewind.Plan(history, branches));
+        shard.Batches.InsertRange(0, pending.Select(batch => (offsets.Group.Partition, batch)));
+        return shard;
+    }
+
+    private static async Task<Shard> PlanLevel8ShardAsync(
+        PartitionBackup offsets,
+        long safeMs,
+        BackupSurvey survey,
+        long completeMs
+    )
+    {
+        var history = await Level8OffsetRewind.ReadAsync(offsets, safeMs);
+        return new Shard(offsets.Group.Partition, history, Level8OffsetRewind.Plan(history, ItemsOf(survey)))
+        {
+            Overtaken = [.. Level8OffsetRewind.FindOvertaken(survey, history, completeMs)],
+        };
+    }
+
+    /// <summary>A group may have written to any partition, also of a topic that is newer than the metadata.</summary>
+    private static long SafeTimeOf(BackupSurvey survey) =>
+        survey
+            .Partitions.Where(static each => each is { IsUploaded: true, Backup: not null, Topic.IsInternal: false })
+            .Select(static each => each.CompleteMs)
+            .Append(survey.Metadata.TimeMs)
+            .Min();
+
+    private static IEnumerable<RestorePlan.Item> ItemsOf(BackupSurvey survey) =>
+        from point in survey.Partitions
+        let found = point.Backup
+        where found is not null
+        select RestorePlan.Item.Of(point, found);
+
+    /// <summary>
+    /// A topic that is not uploaded rewinds no group. Otherwise, it would rewind all of them to the start.
+    /// </summary>
+    private static IEnumerable<string> WarningsOfOutputs(BackupSurvey survey)
+    {
+        var unknown = survey.Partitions.Where(static each =>
+            each is { Topic.IsInternal: false } and not { IsUploaded: true, Backup: not null }
+        );
+        if (unknown.Select(static each => each.Topic.Name).Distinct().ToList() is [_, ..] topics)
+            yield return $"Transactions have committed offsets, and these topics are not backed up: {string.Join(", ", topics)}. If a group's output went there, rewind it with 'raftlog group seek'.";
+    }
+
+    /// <summary>Returns the plan from which the backup's own cluster was restored, if it is still stored.</summary>
+    private async Task<RestorePlan?> ReadEarlierPlanAsync(MetadataImage source)
+    {
+        if (
+            !source.TryGetTopic(TopicNames.ConsumerOffsets, out var topic)
+            || source.Backup?.PlanOf(topic.Id, 0) is not { } key
+        )
+            return null;
+        try
+        {
+            return await RestorePlan.ReadAsync(storage.Client, key);
+        }
+        catch (ObjectStoreException e) when (e.IsBadObject)
+        {
+            return null;
+        }
+    }
+
+    private void Report(BackupSurvey survey, Shard[] shards)
+    {
+        Changes.AddRange(shards.SelectMany(static each => each.Changes));
+        if (shards.Any(static each => each.HasTransactions))
+            Warnings.AddRange(WarningsOfOutputs(survey));
+        if (shards.SelectMany(static each => each.Overtaken).ToList() is [_, ..] groups)
+            Warnings.Add(
+                $"These groups have offsets below the first restored record, so their auto.offset.reset may skip records: {string.Join(", ", groups)}. Set those offsets with 'raftlog group seek'."
+            );
+    }
+
+    /// <summary>The plan for one partition of the offsets topic. It does not keep the commits in memory.</summary>
+    private sealed class Shard
+    {
+        internal Shard(int index, CommitHistory history, IEnumerable<OffsetRewind> plan)
+        {
+            List<OffsetRewind> rewinds = [.. plan];
+            var records = rewinds.Select(static each => each.Record).OfType<OffsetRecord>();
+            HasTransactions = history.HasTransactions;
+            Changes = [.. rewinds.Select(static each => each.Change).OfType<GroupRewind>()];
+            Batches = [.. history.BuildBatches(records).Select(batch => (index, batch))];
+        }
+
+        internal bool HasTransactions { get; }
+
+        internal List<GroupRewind> Changes { get; }
+
+        internal List<(int Partition, byte[] Batch)> Batches { get; }
+
+        internal List<string> Overtaken { get; init; } = [];
+    }
+}
