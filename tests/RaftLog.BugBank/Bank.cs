@@ -58,7 +58,9 @@ public static partial class Bank
             Seed = SeedNumber().Match(foundBy) is { Success: true } seed
                 ? ulong.Parse(seed.Groups[1].Value, CultureInfo.InvariantCulture)
                 : 0,
-            IsInBackups = foundBy.Contains(" in `backups`", StringComparison.Ordinal),
+            Model = Array.Find<string>(["backups", "branches"], name =>
+                foundBy.Contains($" in `{name}`", StringComparison.Ordinal)
+            ),
             ChaosSuite = SuiteCommand().Match(foundBy) is { Success: true } suite ? suite.Groups[1].Value : null,
         };
 

@@ -12,8 +12,8 @@ public sealed record PlantedBug(string Name, string Mistake, string? FoundBy, IR
     /// <summary>The last seed that found the bug, as an example of a run that exposes it; 0 if none.</summary>
     public ulong Seed { get; init; }
 
-    /// <summary>True if the simulator's <c>backups</c> command finds the bug, instead of its ordinary seeds.</summary>
-    public bool IsInBackups { get; init; }
+    /// <summary>The simulator's command that finds the bug, such as <c>backups</c>; null for ordinary seeds.</summary>
+    public string? Model { get; init; }
 
     /// <summary>The name and arguments of the chaos suite that finds the bug; null if the bank names none.</summary>
     public string? ChaosSuite { get; init; }

@@ -73,7 +73,7 @@ internal sealed record Arguments
                     continue;
                 default:
                     throw new UsageException(
-                        $"{args[i]}: unknown, or without its value. usage: [ci [--draw TEXT] [--states N] [--count N] | replay | shares | disks | backups | scope [--states N] | elections [--states N] | bugbank [--all | --bug NAME | --draw TEXT --count N] [--times N]] [--seeds A..B | --seed S] [--events N] [--threads N] [--trace]"
+                        $"{args[i]}: unknown, or without its value. usage: [ci [--draw TEXT] [--states N] [--count N] | replay | shares | disks | backups | branches | scope [--states N] | elections [--states N] | bugbank [--all | --bug NAME | --draw TEXT --count N] [--times N]] [--seeds A..B | --seed S] [--events N] [--threads N] [--trace]"
                     );
             }
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
-using RaftLog.Simulator.Backups;
 using RaftLog.Simulator.Scope;
 
 namespace RaftLog.Simulator;
@@ -14,7 +13,7 @@ internal sealed class ContinuousIntegration
 {
     private const long EventsPerSeed = 20_000;
     private const int LivenessSeeds = 100;
-    private const int BackupSeeds = 30;
+    private const int ModelSeeds = 30;
     private const int Replays = 20;
     private const long EventsPerReplay = 2000;
 
@@ -37,7 +36,8 @@ internal sealed class ContinuousIntegration
         run.RepeatRegressionSeeds();
         run.Seeds(arguments, first);
         run.ReplaySeeds(arguments, first);
-        run.ModelBackups(arguments, first);
+        run.Model(ModelRun.Backups, RegressionSeeds.Backups, arguments, first);
+        run.Model(ModelRun.Branches, [], arguments, first);
         run.SearchScope(arguments);
         var (isGood, summary) = ScopeRun.SearchElections(arguments);
         run.Check("elections", isGood, summary);
@@ -127,14 +127,14 @@ internal sealed class ContinuousIntegration
         Check("replays", failed == 0, $"{seeds.Count - failed} of {seeds.Count} seeds have equal traces");
     }
 
-    private void ModelBackups(Arguments arguments, ulong first)
+    private void Model(ModelRun model, IEnumerable<ulong> regressions, Arguments arguments, ulong first)
     {
-        List<ulong> seeds = [.. RegressionSeeds.Backups, .. ReplayRun.Range(first, BackupSeeds)];
-        var (_, failures) = BackupModelRun.Run(seeds, arguments.Threads);
-        BackupModelRun.PrintFailures(failures);
-        Check("backups", failures.Count == 0, $"{seeds.Count} seeds, {failures.Count} violations");
-        var isRepeated = BackupModel.Run(first).TraceHash == BackupModel.Run(first).TraceHash;
-        Check("backup replay", isRepeated, $"two runs of seed {first} must have equal traces");
+        List<ulong> seeds = [.. regressions, .. ReplayRun.Range(first, ModelSeeds)];
+        var (_, failures) = model.Run(seeds, arguments.Threads);
+        model.PrintFailures(failures);
+        Check(model.Command, failures.Count == 0, $"{seeds.Count} seeds, {failures.Count} violations");
+        var isRepeated = model.RunSeed(first, null).TraceHash == model.RunSeed(first, null).TraceHash;
+        Check($"{model.Command} replay", isRepeated, $"two runs of seed {first} must have equal traces");
     }
 
     private void SearchScope(Arguments arguments)

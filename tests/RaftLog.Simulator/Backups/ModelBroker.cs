@@ -191,13 +191,18 @@ internal sealed class ModelBroker : IBackupPeers, IRandom, IDisposable
         }
     }
 
-    private void Open(TopicImage topic, PartitionImage partition) =>
+    private void Open(TopicImage topic, PartitionImage partition)
+    {
+        var (group, name) = (topic.GroupOf(partition.Index), new TopicPartition(topic.Name, partition.Index));
+        if (partition.Survivor is { } survivor)
+            _host.UncleanRecovery.ContinueAsSoleVoter(group, name, survivor.Epoch);
         _host.OpenPartition(
-            topic.GroupOf(partition.Index),
-            new TopicPartition(topic.Name, partition.Index),
+            group,
+            name,
             [new Member(Metadata.SelfId, _directory.NodeUuid)],
             _configs.PartitionSettingsOf(Image, topic)
         );
+    }
 
     /// <summary>Opens the restored replicas, flushes the logs, and reports the leaders.</summary>
     private void Settle()

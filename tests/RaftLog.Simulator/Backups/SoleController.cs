@@ -20,7 +20,8 @@ internal sealed class SoleController : IClusterMetadata, IMetadataQuorum
 
     internal SoleController(MetadataLog log, DeterministicRandom random)
     {
-        Configs = new ConfigLookup(SelfId, StaticConfigs.Empty) { HasObjectStore = true };
+        var configs = StaticConfigs.Create([new(BrokerConfigs.OffsetsTopicNumPartitions, "1")], out _);
+        Configs = new ConfigLookup(SelfId, configs) { HasObjectStore = true };
         (_machine, _random) = (new MetadataMachine(Configs), random);
         _machine.ResetTo(log.Image);
         Log = log with { Term = log.Term + 1, Index = log.Index + 1 };

@@ -61,8 +61,11 @@ internal static class Search
             : arguments.First;
         for (var seed = firstSeed; found < arguments.Times && events < budget; seed += (ulong)arguments.Threads)
         {
-            var (totals, failures) = bug.IsInBackups
-                ? BackupModelRun.Run(ReplayRun.Range(seed, arguments.Threads), arguments.Threads)
+            var (totals, failures) = bug.Model is { } model
+                ? (model == ModelRun.Backups.Command ? ModelRun.Backups : ModelRun.Branches).Run(
+                    ReplayRun.Range(seed, arguments.Threads),
+                    arguments.Threads
+                )
                 : SeedRun.Run(seed, seed + (ulong)arguments.Threads - 1, EventsPerSeed, arguments.Threads);
             events += totals.Events;
             found += failures.Count;
@@ -73,7 +76,7 @@ internal static class Search
         planted.SetValue(null, false);
         Console.WriteLine(
             first is { } hit
-                ? $"{bug.Name}: {bug.Mistake}\n- Found by: `{hit.Violation.Split(':')[0]}`{(bug.IsInBackups ? " in `backups`" : "")}, seed {hit.Seed}, {eventsToFirst:N0} events"
+                ? $"{bug.Name}: {bug.Mistake}\n- Found by: `{hit.Violation.Split(':')[0]}`{(bug.Model is null ? "" : $" in `{bug.Model}`")}, seed {hit.Seed}, {eventsToFirst:N0} events"
                 : $"MISSED {bug.Name} in {events:N0} events, {watch.Elapsed.TotalSeconds:F0} s"
         );
         if (arguments.Times > 1 && found > 0)
