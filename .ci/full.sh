@@ -7,8 +7,6 @@ parts=(tests simulator client_model clients interop packages arm64 storage clust
 
 # The previous release's commit and highest format level.
 previous_commit=511c4669 previous_level=8
-# The latest release whose format level is lower than this checkout's. Only an upgrade from it can hold the level.
-lower_level_commit=58df88f9
 
 chaos=$PWD/tests/RaftLog.Chaos/bin/Release/net10.0/RaftLog.Chaos
 snippets=$PWD/tests/RaftLog.Snippets/bin/Release/net10.0/RaftLog.Snippets
@@ -16,7 +14,6 @@ simulator=$PWD/tests/RaftLog.Simulator/bin/Release/net10.0/RaftLog.Simulator
 broker=$cache/broker/raftlog-broker
 cli=$cache/cli/raftlog
 previous_broker=$(release_broker $previous_commit)
-lower_level_broker=$(release_broker $lower_level_commit)
 
 part_tests() {
   tools="s3 azurite schema-clients" run "dotnet test, slow tests included" env RAFTLOG_TEST_SEED="$seed" RAFTLOG_TEST_SCALE=10 .ci/dotnet-test -p:Tier=all
@@ -31,6 +28,7 @@ part_simulator() {
   run "full disks, seed 1009884953" "$simulator" disks --seed 1009884953
   run "full disks" "$simulator" disks --seeds "$seed..$((seed + 299))"
   run "backups" "$simulator" backups --seeds "$seed..$((seed + 999))"
+  run "branches" "$simulator" branches --seeds "$seed..$((seed + 999))"
   run "tiering" "$simulator" --seeds 10000000000000000..10000000000000999
 }
 
@@ -135,7 +133,7 @@ part_operations() {
 
 part_kubernetes() {
   tools=helm run "Helm chart and Kubernetes manifest, rendered" bash tests/programs/kubernetes-templates.sh "$broker" "$cli"
-  tools=helm run "Helm chart and Kubernetes manifest, running" env PREVIOUS_BROKER="$lower_level_broker" bash tests/programs/kubernetes.sh "$broker" "$cli"
+  tools=helm run "Helm chart and Kubernetes manifest, running" env PREVIOUS_BROKER="$previous_broker" bash tests/programs/kubernetes.sh "$broker" "$cli"
   tools="helm kubernetes" run "Helm chart against a Kubernetes API server" bash tests/programs/kubernetes-api.sh "$broker" "$cli"
   tools="helm3 kubernetes" run "Helm chart against a Kubernetes API server, with Helm 3" bash tests/programs/kubernetes-api.sh "$broker" "$cli"
 }
@@ -172,19 +170,17 @@ full() {
 
 # run_if_selected NAME COMMAND...: first installs the suite's tools, and builds the executables that its command names.
 run_if_selected() {
-  local tool commit
+  local tool
   # A suite sees only its own tools, so its result does not depend on the suites before it.
   local -x PATH=$PATH RAFTLOG_PYTHON=${RAFTLOG_PYTHON:-} RAFTLOG_DOTNET8=${RAFTLOG_DOTNET8:-}
   grep -qE -- "$pattern" <<<"$1" || return 0
   for tool in $tools; do install_tool "$tool" || skip "$1, with $tool" "the tool could not be installed"; done
   [[ $* != *"$broker"* ]] || once publish broker "$broker"
   [[ $* != *"$cli"* ]] || once publish clients/RaftLog.Cli "$cli"
-  for commit in $previous_commit $lower_level_commit; do
-    if [[ $* == *"$(release_broker "$commit")"* ]] && ! build_release "$commit"; then
-      skip "$1" "needs commit $commit, which a shallow clone lacks (git fetch --unshallow)"
-      return
-    fi
-  done
+  if [[ $* == *"$previous_broker"* ]] && ! build_release "$previous_commit"; then
+    skip "$1" "needs commit $previous_commit, which a shallow clone lacks (git fetch --unshallow)"
+    return
+  fi
   suite "$@"
 }
 

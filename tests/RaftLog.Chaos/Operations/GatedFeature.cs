@@ -9,7 +9,7 @@ namespace RaftLog.Chaos.Operations;
 /// </param>
 internal sealed record GatedFeature(string Name, int Level, string Start, string Verify)
 {
-    /// <summary>Lists the features. Add one for each new format level.</summary>
+    /// <summary>Lists the features. Add each new one that a lower format level rejects.</summary>
     /// <param name="folder">A folder for files.</param>
     /// <param name="registry">The CLI's flag for the schema registry.</param>
     /// <param name="cli">The CLI's executable.</param>
