@@ -70,7 +70,11 @@ public class RepairTests
         await CreateAsync(scene, scene.Payments, 1);
         await OperatorScenario.StopAsync(scene, 4);
         await OperatorScenario.StopAsync(scene, 5);
-        await OperatorScenario.ChangeAsync(scene, "partition elect-leader orders-0 --unclean --yes");
+
+        // Until broker 1 has stepped down, the election is not needed.
+        await ExplainOutput.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "noMajority");
+        var election = await OperatorScenario.ChangeAsync(scene, "partition elect-leader orders-0 --unclean --yes");
+        Assert.Contains("elected", election.Out, StringComparison.Ordinal);
         await ReassignAsync(scene, scene.Payments, 4);
 
         var blocked = await ExplainOutput.UntilAsync(scene.Shell, $"partition {scene.Orders}/0", static seen =>
