@@ -1,6 +1,4 @@
 using RaftLog.Configs;
-using RaftLog.Coordination.ConsumerGroups.Records;
-using RaftLog.Primitives;
 using RaftLog.Testing;
 using static RaftLog.Cli.Tests.Operating.RestoreSteps;
 
@@ -106,36 +104,6 @@ public class Level8RestoreTests
 
         Assert.Equal([(1, ""), (1, ""), (1, "")], await ListCommitsAsync(live, scene));
         outcome.Fails(ExitCode.NotAuthorized);
-    }
-
-    [Fact]
-    public async Task The_offsets_of_a_topic_that_was_created_again_skip_no_restored_record()
-    {
-        await using var live = await StartAsync(new());
-        var scene = await BackedUpAsync(live);
-        var topicId = (await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Id.ToKafkaString();
-        await scene.DoAsync("topic delete orders --yes");
-        await scene.DoAsync("topic create orders");
-        await scene.DoAsync("produce orders", "new\nnew\n");
-        await CommitAsync(scene, (2, "of the new topic"));
-
-        await scene.DoAsync($"topic restore orders --id={topicId} --replace --yes");
-
-        Assert.Equal([(0, ""), (0, ""), (0, "")], await ListCommitsAsync(live, scene));
-    }
-
-    [Fact]
-    public async Task A_replacement_keeps_the_metadata_that_describes_restored_records()
-    {
-        await using var live = await StartAsync(new());
-        var scene = await BackedUpAsync(live);
-        var redriven = new FinishedLetters();
-        redriven.Add(1, 3);
-        await CommitAsync(scene, (1, "kept"), (5, "beyond the end"), redriven.ToCommit());
-
-        await scene.DoAsync("topic restore orders --replace --yes");
-
-        Assert.Equal([(1, "kept"), (2, ""), (0, "")], await ListCommitsAsync(live, scene));
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
 using RaftLog.Testing;
@@ -208,10 +209,12 @@ public class TopicRestoreTests
         Assert.Equal([1, 1, 1], (await live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, Ct)).Values);
     }
 
-    [Fact]
-    public async Task The_offsets_of_a_topic_that_was_created_again_skip_no_restored_record()
+    [Theory]
+    [InlineData(ClusterFeatures.BranchLevel - 1, 0)]
+    [InlineData(ClusterFeatures.BranchLevel, 1)]
+    public async Task The_offsets_of_a_topic_that_was_created_again_skip_no_restored_record(int formatLevel, long kept)
     {
-        await using var live = await LiveCluster.StartAsync(1, store: new());
+        await using var live = await LiveCluster.StartAsync(1, store: new(), formatLevel: formatLevel);
         var scene = await BackedUpAsync(live);
         var topicId = (await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Id.ToKafkaString();
         await scene.DoAsync("topic delete orders --yes");
@@ -221,14 +224,16 @@ public class TopicRestoreTests
 
         await scene.DoAsync($"topic restore orders --id={topicId} --replace --yes");
 
-        // The other two partitions still have the deleted topic's offsets.
-        Assert.Equal([(0, ""), (1, ""), (1, "")], await ListCommitsAsync(live, scene));
+        // With branches, the other two partitions still have the deleted topic's offsets.
+        Assert.Equal([(0, ""), (kept, ""), (kept, "")], await ListCommitsAsync(live, scene));
     }
 
-    [Fact]
-    public async Task A_replacement_keeps_the_metadata_that_describes_restored_records()
+    [Theory]
+    [InlineData(ClusterFeatures.BranchLevel - 1)]
+    [InlineData(ClusterFeatures.BranchLevel)]
+    public async Task A_replacement_keeps_the_metadata_that_describes_restored_records(int formatLevel)
     {
-        await using var live = await LiveCluster.StartAsync(1, store: new());
+        await using var live = await LiveCluster.StartAsync(1, store: new(), formatLevel: formatLevel);
         var scene = await BackedUpAsync(live);
         var redriven = new FinishedLetters();
         redriven.Add(1, 3);
