@@ -55,7 +55,7 @@ internal sealed class GroupHandler<TKey, TValue>
         {
             monitors.Add(Monitor(ct => checks.FindCompactedDeadLettersAsync(topic, ct)));
 
-            // A topic that the broker creates has this problem, and such applications have always been Healthy.
+            // Every topic that the broker creates has this problem, so it must not make the application Degraded.
             monitors.Add(
                 new(client, Status, Log, ct => checks.FindExpiringDeadLettersAsync(topic, ct)) { IsAdvisory = true }
             );
