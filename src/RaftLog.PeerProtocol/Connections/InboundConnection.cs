@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO.Pipelines;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using RaftLog.PeerProtocol.Handshake;
@@ -15,7 +16,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
 {
     private readonly TransportContext _context;
     private readonly ConnectionContext _transport;
-    private readonly PeerInput _input;
+    private readonly PipeReader _input;
     private readonly Liveness _liveness;
     private readonly FrameSender _sender;
     private readonly PeerCounters _counters;
@@ -29,7 +30,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         TransportContext context,
         HandshakeResult handshake,
         ConnectionContext transport,
-        PeerInput input,
+        PipeReader input,
         IPeerOutput output,
         Liveness liveness,
         PeerCounters counters

@@ -40,8 +40,7 @@ internal sealed class PeerAcceptor(
         try
         {
             var liveness = new Liveness();
-            var stream = new DuplexPipeStream(transport.Transport);
-            var (input, output) = (transport.Transport.Input, new StreamOutput(stream, liveness));
+            var (input, output) = (transport.Transport.Input, new PipeOutput(transport.Transport.Output, liveness));
             using var deadline = new CancellationTokenSource(context.Options.HandshakeTimeout, context.Options.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(
                 deadline.Token,
@@ -58,10 +57,10 @@ internal sealed class PeerAcceptor(
                     && (context.Options.IsTlsRequired || await DetectTlsAsync(input, either.Token))
                 )
                 {
-                    secured = new SslStream(stream);
+                    secured = new SslStream(new DuplexPipeStream(transport.Transport));
                     await secured.AuthenticateAsServerAsync(tls(), either.Token);
                     input = securedInput = CreateReader(secured);
-                    output = new StreamOutput(secured, liveness);
+                    output = PipeOutput.Over(secured, context.Blocks, liveness);
                 }
 
                 result = await HandshakeAsync(transport, input, output, isAdmitted, either.Token);
@@ -72,7 +71,7 @@ internal sealed class PeerAcceptor(
             }
 
             if (result is not null)
-                await ServeAsync(transport, result, new PeerInput(input, secured), output, liveness);
+                await ServeAsync(transport, result, input, output, liveness);
             else
                 await transport.Transport.Output.CompleteAsync();
         }
@@ -189,7 +188,7 @@ internal sealed class PeerAcceptor(
     private async Task ServeAsync(
         ConnectionContext transport,
         HandshakeResult result,
-        PeerInput input,
+        PipeReader input,
         IPeerOutput output,
         Liveness liveness
     )
