@@ -30,6 +30,7 @@ internal sealed class TransactionMetrics
             [TransactionEndCause.Aborted] = ended.WithLabels("aborted"),
             [TransactionEndCause.TimedOut] = ended.WithLabels("timed_out"),
             [TransactionEndCause.Fenced] = ended.WithLabels("fenced"),
+            [TransactionEndCause.Branched] = ended.WithLabels("fenced"),
         };
         _retries = factory.CreateCounter(
             "raftlog_transaction_marker_retries_total",

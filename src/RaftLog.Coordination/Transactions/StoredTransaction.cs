@@ -44,6 +44,14 @@ public sealed record StoredTransaction
     /// <summary>The partitions added to the transaction; empty once it is complete.</summary>
     public ImmutableSortedSet<TopicPartition> Partitions { get; init; } = NoPartitions;
 
+    /// <summary>
+    /// A checksum of the branches that <see cref="Partitions"/> had when they were added; 0 if none had branched.
+    /// </summary>
+    public long BranchChecksum { get; init; }
+
+    /// <summary>The <see cref="TransactionMachine.Branch"/> on which the producer got its id.</summary>
+    public Guid CoordinatorBranch { get; init; }
+
     /// <summary>The start time of the latest transaction, in Unix ms; -1 before the first.</summary>
     public long StartedMs { get; init; } = -1;
 

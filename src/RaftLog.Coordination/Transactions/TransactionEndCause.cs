@@ -17,4 +17,7 @@ public enum TransactionEndCause
 
     /// <summary>A previous coordinator prepared the commit or abort, but did not record its completion.</summary>
     Inherited,
+
+    /// <summary>One of its partitions, or its coordinator's, was elected uncleanly or replaced.</summary>
+    Branched,
 }

@@ -1,4 +1,5 @@
 using RaftLog.Configs;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;
@@ -50,6 +51,15 @@ public sealed class TransactionMachine
     /// <summary>The coordinator settings.</summary>
     public TransactionSettings Settings { get; set; } = new();
 
+    /// <summary>The metadata, which has the partitions' branches.</summary>
+    public MetadataImage Metadata { get; set; } = MetadataImage.Empty;
+
+    /// <summary>
+    /// The branch of the coordinator's partition; empty for the first. The state of another branch may be out of date,
+    /// so its transactions are aborted, and its producers must get new ids (ADR 0044).
+    /// </summary>
+    public Guid Branch { get; set; }
+
     /// <summary>The number of transactional ids.</summary>
     public int Count => _entries.Count;
 
@@ -90,9 +100,12 @@ public sealed class TransactionMachine
         _decision.Begin();
         _coordinatorEpoch = coordinatorEpoch;
         _timers.Set(ExpiryTimer, now.UptimeMs + Settings.ExpiryCheckMs);
-        foreach (var (id, stored) in _open)
+        foreach (var (id, stored) in _open.ToList())
         {
-            if (stored.IsCompleting)
+            // A commit marker without a new epoch could end a later transaction, whose records are lost here.
+            if (stored.CoordinatorBranch != Branch && stored is not { IsCompleting: true, BumpedEpoch: true })
+                Abort(id, stored, TransactionEndCause.Branched, now);
+            else if (stored.IsCompleting)
                 RequestMarkerWrites(id, TransactionEndCause.Inherited);
             else
                 SetTimeout(id, stored, now);
@@ -138,8 +151,7 @@ public sealed class TransactionMachine
         switch (kind)
         {
             case TransactionTimerKind.Timeout when Find(id) is { Status: TransactionStatus.Ongoing } ongoing:
-                Write(id, TransactionRules.Fence(ongoing), now);
-                RequestMarkerWrites(id, TransactionEndCause.TimedOut);
+                Abort(id, ongoing, TransactionEndCause.TimedOut, now);
                 break;
             case TransactionTimerKind.Wait when _entries.TryGetValue(id, out var entry):
                 foreach (var (handle, _) in entry.DrainPendingRequests())
@@ -165,11 +177,18 @@ public sealed class TransactionMachine
     private void Process(IRequestHandle handle, TransactionRequest request, in DecisionTime now)
     {
         var id = request.TransactionalId;
-        var before = Find(id);
+        if (
+            request is EndTransaction { Commits: true }
+            && Find(id) is { Status: TransactionStatus.Ongoing } ongoing
+            && TransactionRules.HasBranched(ongoing, Metadata)
+        )
+            Abort(id, ongoing, TransactionEndCause.Branched, now);
+
+        var before = Find(id) is { } found && (found.IsOpen || found.CoordinatorBranch == Branch) ? found : null;
         var step = StepOf(before, request, now.UnixMs);
         if (step.Next is { } next)
         {
-            Write(id, next, now);
+            Write(id, next.Status == TransactionStatus.Empty ? next with { CoordinatorBranch = Branch } : next, now);
             if (next.Status == TransactionStatus.Ongoing && before?.Status != TransactionStatus.Ongoing)
                 SetTimeout(id, next, now);
         }
@@ -190,11 +209,17 @@ public sealed class TransactionMachine
             ),
             InitProducer init => TransactionRules.Init(stored, init, Settings),
             _ when stored is null => TransactionStep.Reject(ErrorCode.InvalidProducerIdMapping),
-            JoinTransaction join => TransactionRules.Join(stored, join, nowMs),
+            JoinTransaction join => TransactionRules.Join(stored, join, Metadata, nowMs),
             EndTransaction { IsProtocolV2: true } end => TransactionRules.EndByProtocolV2(stored, end, nowMs),
             EndTransaction end => TransactionRules.EndByProtocolV1(stored, end),
             _ => throw new InvariantBrokenException($"No rule for {request}."),
         };
+
+    private void Abort(string id, StoredTransaction ongoing, TransactionEndCause cause, in DecisionTime now)
+    {
+        Write(id, TransactionRules.Fence(ongoing), now);
+        RequestMarkerWrites(id, cause);
+    }
 
     private void Write(string id, StoredTransaction? stored, in DecisionTime now)
     {

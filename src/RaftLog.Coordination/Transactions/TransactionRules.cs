@@ -1,4 +1,7 @@
+using System.Buffers.Binary;
 using RaftLog.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using static RaftLog.Coordination.Transactions.TransactionStep;
 
@@ -54,7 +57,7 @@ internal static class TransactionRules
                 : NoSpareId;
     }
 
-    internal static TransactionStep Join(StoredTransaction stored, JoinTransaction request, long nowMs)
+    internal static TransactionStep Join(StoredTransaction stored, JoinTransaction request, MetadataImage image, long nowMs)
     {
         if (!stored.IsOwnedBy(request.Producer))
             return RejectNonOwner(stored, request.Producer);
@@ -67,16 +70,25 @@ internal static class TransactionRules
             return Reject(ErrorCode.TransactionAbortable);
         if (stored.IsCompleting)
             return Wait;
+        var added = request.Partitions.Distinct().Where(each => !stored.Partitions.Contains(each));
         return TransitionTo(
             stored with
             {
                 Status = TransactionStatus.Ongoing,
                 Partitions = stored.Partitions.Union(request.Partitions),
+                BranchChecksum = AddBranches(stored.BranchChecksum, added, image),
                 StartedMs = isOngoing ? stored.StartedMs : nowMs,
                 PreviousProducerId = ProducerIdentity.NoId,
             }
         );
     }
+
+    /// <summary>
+    /// True if a partition has started a new branch since the transaction added it. The branch has lost or aborted the
+    /// transaction's records, so the transaction must not commit (ADR 0044).
+    /// </summary>
+    internal static bool HasBranched(StoredTransaction ongoing, MetadataImage image) =>
+        ongoing.BranchChecksum != AddBranches(0, ongoing.Partitions, image);
 
     /// <summary>
     /// Protocol v1 keeps the epoch, so an EndTxn in any state other than Ongoing is either a retry or invalid (KP-47).
@@ -149,6 +161,7 @@ internal static class TransactionRules
             Producer = completing.Owner,
             NextProducerId = ProducerIdentity.NoId,
             Partitions = StoredTransaction.NoPartitions,
+            BranchChecksum = 0,
         };
 
     /// <summary>
@@ -174,6 +187,17 @@ internal static class TransactionRules
         if (stored.IsCompleting)
             return Wait;
         return SpareOf(request) is { } fresh ? TransitionTo(stored with { Producer = fresh }) : NoSpareId;
+    }
+
+    private static long AddBranches(long checksum, IEnumerable<TopicPartition> partitions, MetadataImage image)
+    {
+        foreach (var (name, index) in partitions)
+        {
+            if (image.TryGetTopic(name, out var topic) && topic.Branches.TryGetValue(index, out var branch))
+                checksum = unchecked(checksum + BinaryPrimitives.ReadInt64LittleEndian(branch.Id.ToByteArray()));
+        }
+
+        return checksum;
     }
 
     private static TransactionStep Prepare(StoredTransaction stored, EndTransaction request)

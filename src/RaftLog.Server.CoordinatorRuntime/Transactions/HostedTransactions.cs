@@ -37,8 +37,13 @@ internal sealed class HostedTransactions(
         return true;
     }
 
-    internal override void ApplyMetadata(MetadataImage image) =>
-        Machine.Settings = services.Cluster.Configs.BrokerSettings(image).Transactions;
+    internal override void ApplyMetadata(MetadataImage image)
+    {
+        var id = shard.Partition.Id;
+        (Machine.Metadata, Machine.Settings) = (image, services.Cluster.Configs.BrokerSettings(image).Transactions);
+        if (image.TryGetTopic(id.TopicId, out var topic) && topic.Branches.TryGetValue(id.Partition, out var branch))
+            Machine.Branch = branch.Id;
+    }
 
     internal override void BeginLeading(in DecisionTime now) => Apply(Machine.BeginLeading(shard.Term, now), now);
 
@@ -84,6 +89,8 @@ internal sealed class HostedTransactions(
             Log.TimedOut(services.Logger, LoggedId.Of(write.TransactionalId), write.Transaction.TimeoutMs);
         if (write.Cause == TransactionEndCause.Fenced)
             Log.Fenced(services.Logger, LoggedId.Of(write.TransactionalId));
+        if (write.Cause == TransactionEndCause.Branched)
+            Log.Branched(services.Logger, LoggedId.Of(write.TransactionalId));
         var delivery = markers.DeliverAsync(write, isWanted: () => !_hasEnded);
         await ((Task)delivery).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         shard.Post(this, () =>

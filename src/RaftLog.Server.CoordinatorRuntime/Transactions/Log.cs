@@ -30,4 +30,11 @@ internal static partial class Log
         string partitions,
         string error
     );
+
+    [LoggerMessage(
+        4253,
+        LogLevel.Warning,
+        "Aborting the transaction of {TransactionalId}: an unclean election or a restore may have lost its records"
+    )]
+    internal static partial void Branched(ILogger logger, string transactionalId);
 }

@@ -29,10 +29,10 @@ internal sealed class TransactionHarness
     internal StoredTransaction Stored => Assert.IsType<StoredTransaction>(Machine.Find(Id));
 
     /// <summary>Replaces the state machine with one loaded from the log, and checks that their states match.</summary>
-    internal void Load(int term)
+    internal void Load(int term, Guid branch = default)
     {
         var before = Machine;
-        Machine = new TransactionMachine();
+        Machine = new TransactionMachine { Branch = branch };
         foreach (var (key, value) in Log)
             Machine.Replay(Assert.NotNull(TransactionRecordCodec.Read(key, value)));
         foreach (var (id, stored) in before.All)

@@ -1,3 +1,6 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Records;
+using RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Records;
@@ -11,6 +14,52 @@ public sealed class TransactionMachineTests
     private static readonly ProducerIdentity Exhausted = new(7, ProducerIdentity.EpochMax);
 
     private readonly TransactionHarness _bench = new();
+
+    [Theory]
+    [InlineData(false, ErrorCode.ProducerFenced)]
+    [InlineData(true, ErrorCode.TransactionAbortable)]
+    public void A_transaction_cannot_commit_after_its_partition_has_branched(bool isV2, ErrorCode expected)
+    {
+        var image = TestTopics.Image(("t", 1));
+        var topic = image.TopicsByName["t"];
+        var producer = _bench.Begin();
+        _bench.Load(term: 2);
+        _bench.Machine.Metadata = MetadataReplay.Apply(
+            image,
+            new BranchesRecord([(topic.GroupOf(0), topic.BranchOf(0).Fork(Guid.AllBitsSet, sharedEnd: 0))])
+        );
+
+        Assert.Equal(expected, _bench.End(producer, commits: true, isV2).Error);
+        Assert.Equal(ControlRecordType.Abort, _bench.WriteMarkers().Marker.Type);
+
+        var (next, branched) = (_bench.Begin(), _bench.Machine.Metadata);
+        _bench.Load(term: 3);
+        _bench.Machine.Metadata = branched;
+        Assert.Equal(ErrorCode.None, _bench.End(next, commits: true, isV2).Error);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_producer_needs_a_new_id_after_the_coordinator_has_lost_records(int lostRecords)
+    {
+        var producer = _bench.Begin();
+        _bench.End(producer, commits: true, isV2: false);
+        _bench.WriteMarkers();
+        _bench.Join(producer);
+
+        var elected = new TransactionHarness();
+        elected.Log.AddRange(_bench.Log.SkipLast(lostRecords));
+        elected.Load(term: 2, branch: Guid.AllBitsSet);
+        while (elected.Orders.Count > 0)
+            Assert.Equal(ControlRecordType.Abort, elected.WriteMarkers().Marker.Type);
+
+        Assert.Equal(ErrorCode.InvalidProducerIdMapping, elected.End(producer, commits: true, isV2: false).Error);
+        var next = elected.Ask(new InitProducer(Id, producer, TimeoutMs) { SpareProducerId = 7 }).Given;
+        Assert.Equal(ErrorCode.None, elected.End(elected.Join(next).Given, commits: true, isV2: false).Error);
+        Assert.Equal(7, next.Id);
+    }
 
     [Theory]
     [InlineData(0, 1, ErrorCode.InvalidRequest)]

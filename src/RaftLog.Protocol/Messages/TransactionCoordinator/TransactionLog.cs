@@ -42,6 +42,14 @@ public sealed partial class TransactionLogValue
     [Field("1+", Tag = 2)]
     public partial short ClientTransactionVersion { get; set; }
 
+    /// <summary>RaftLog's extension: identifies the partitions' branches, unless each is on its first.</summary>
+    [Field("1+", Tag = FieldAttribute.FirstExtensionTag, Ignorable = true)]
+    public partial long BranchChecksum { get; set; }
+
+    /// <summary>RaftLog's extension: the branch of the coordinator's partition, unless that is the first.</summary>
+    [Field("1+", Tag = FieldAttribute.FirstExtensionTag + 1, Ignorable = true)]
+    public partial Guid CoordinatorBranch { get; set; }
+
     public sealed partial class PartitionsSchema
     {
         public partial string Topic { get; set; }
