@@ -45,17 +45,7 @@ internal readonly record struct SoleVoter(NodeId Node, JournaledReplica Before, 
         if (!command.IsEmpty)
             Append(log, EntryKind.Command, payloads.Copy(command), now);
         foreach (var marker in markers ?? [])
-        {
-            var batch = ControlBatch.Build(
-                marker with
-                {
-                    TimestampMs = now.ToUnixTimeMilliseconds(),
-                },
-                log.EndOffset,
-                Term
-            );
-            Append(log, EntryKind.Data, payloads.Copy(batch), now);
-        }
+            Append(log, EntryKind.Data, payloads.Copy(ControlBatch.Build(marker, log.EndOffset, Term)), now);
 
         log.Close();
         if (!log.IsClosedDurably)

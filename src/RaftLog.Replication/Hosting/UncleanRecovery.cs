@@ -162,7 +162,7 @@ public sealed class UncleanRecovery
 
         if (state.Mirror.State.AwaitsPromotion || state.Producers.FirstOpenOffset is not { } first)
             return [];
-        List<TransactionMarker> markers = [.. state.AbortOpenTransactions()];
+        List<TransactionMarker> markers = [.. state.AbortOpenTransactions(_time.GetUtcNow().ToUnixTimeMilliseconds())];
         Log.ElectionAbortsTransactions(
             _logger,
             name,

@@ -103,20 +103,15 @@ public sealed class PartitionMirror
     {
         if (!IsPromotionDue || !_log.CanServe)
             return;
-        if (State.Phase != MirrorPhase.Promoting)
-        {
-            var open = _state.Producers.Describe(_log.NowMs).Count(static p => p.TransactionFirstOffset is not null);
-            if (!TrySet(State with { Phase = MirrorPhase.Promoting, CopiedEnd = End, AbortedCount = open }))
-                return;
-        }
-
-        while (_state.Producers.FirstInTransaction is { } producer)
-        {
-            if (!TryAbort(producer))
-                return;
-        }
-
-        if (TryPropose(ClearProducersCommand.ToBytes()))
+        List<TransactionMarker> aborts = [.. _state.AbortOpenTransactions(_log.NowMs)];
+        if (
+            (
+                State.Phase == MirrorPhase.Promoting
+                || TrySet(State with { Phase = MirrorPhase.Promoting, CopiedEnd = End, AbortedCount = aborts.Count })
+            )
+            && aborts.TrueForAll(TryAppendMarker)
+            && TryPropose(ClearProducersCommand.ToBytes())
+        )
             TrySet(State with { Phase = MirrorPhase.Promoted });
     }
 
@@ -191,8 +186,10 @@ public sealed class PartitionMirror
         return TryAppendBatch(batch);
     }
 
-    private bool TryAbort(ProducerStateEntry producer) =>
-        TryAppendBatch(_payloads.Copy(ControlBatch.Build(producer.ForcedAbort(_log.NowMs), End)));
+    private bool TryAbort(ProducerStateEntry producer) => TryAppendMarker(producer.ForcedAbort(_log.NowMs));
+
+    private bool TryAppendMarker(TransactionMarker marker) =>
+        TryAppendBatch(_payloads.Copy(ControlBatch.Build(marker, End)));
 
     /// <summary>Takes ownership of one reference to a batch whose base offset is the log end offset.</summary>
     private bool TryAppendBatch(Payload batch)

@@ -151,10 +151,10 @@ internal sealed class PartitionState : IPartitionState, ITransactionalState
 
     public ITransactionalState CreateEmpty() => new PartitionState(new ProducerLimits(long.MaxValue));
 
-    public IEnumerable<TransactionMarker> AbortOpenTransactions()
+    public IEnumerable<TransactionMarker> AbortOpenTransactions(long timestampMs)
     {
         for (var producer = Producers.FirstInTransaction; producer is not null; producer = producer.Next)
-            yield return producer.ForcedAbort(timestampMs: 0);
+            yield return producer.ForcedAbort(timestampMs);
     }
 
     public bool IsForcedAbort(in LogEntry entry, ReadOnlySpan<byte> payload) =>

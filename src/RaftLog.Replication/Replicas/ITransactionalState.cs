@@ -10,7 +10,7 @@ internal interface ITransactionalState : IReplicatedState
     ITransactionalState CreateEmpty();
 
     /// <summary>Returns an abort marker for each open transaction.</summary>
-    IEnumerable<TransactionMarker> AbortOpenTransactions();
+    IEnumerable<TransactionMarker> AbortOpenTransactions(long timestampMs);
 
     /// <summary>True if the entry may come from <see cref="AbortOpenTransactions"/>. Thread-safe.</summary>
     bool IsForcedAbort(in LogEntry entry, ReadOnlySpan<byte> payload);

@@ -233,7 +233,7 @@ internal sealed class RepairAttempt(
     /// </summary>
     private void Discard(SegmentRepair repair, LogCorruption range)
     {
-        List<TransactionMarker> open = [.. _copyState?.AbortOpenTransactions() ?? []];
+        List<TransactionMarker> open = [.. _copyState?.AbortOpenTransactions(timestampMs: 0) ?? []];
         var unwritten = new Queue<TransactionMarker>(open);
         RunOnIo(
             () => repair.Discard(range, _log.Epochs, unwritten),
