@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
@@ -15,7 +16,8 @@ namespace RaftLog.Replication.Hosting;
 /// <remarks>
 /// A downloaded log has no transactions and no producers: aborted batches and markers become gaps, and the other
 /// batches lose their producer. Nothing therefore depends on a marker that was not uploaded yet, or that compaction has
-/// removed. A new replica replays these batches, and must not take another cluster's producers for local ones.
+/// removed. A new replica replays these batches, and must not take another cluster's producers for local ones. A log
+/// that starts after the objects gets the markers that they lack, and then forgets those producers, as in a promotion.
 /// </remarks>
 internal sealed class RestoredLogWriter
 {
@@ -29,6 +31,7 @@ internal sealed class RestoredLogWriter
     private readonly PayloadPool _payloads;
     private readonly long _nowMs;
     private readonly byte[] _state;
+    private readonly ImmutableArray<CutTransaction> _cutTransactions;
 
     /// <summary>
     /// Starts an empty log at the first object if the objects are downloaded, and otherwise after the last.
@@ -51,7 +54,9 @@ internal sealed class RestoredLogWriter
                 Epochs = source.Epochs,
                 LocalStart = manifest.EndOffset,
                 UploadedAtMs = manifest.TimeMs,
+                CutTransactions = source.CutTransactions,
             };
+        _cutTransactions = catalog.CutTransactions;
         _state = PartitionState.RestoredSnapshot(manifest.LogStart, catalog, manifest.Sections);
 
         var index = LogIndex.Max(manifest.Index, source.End.Index);
@@ -114,7 +119,8 @@ internal sealed class RestoredLogWriter
     internal void Finish(IEnumerable<byte[]> appended)
     {
         AppendGap(_manifest.NextOffset, Term);
-        foreach (var batch in appended)
+        var markers = _cutTransactions.Select(each => ControlBatch.Build(each.ToMarker(_manifest.TimeMs), Offset.Zero));
+        foreach (var batch in markers.Concat(appended))
         {
             RecordBatch.StampBaseOffset(batch, _log.EndOffset);
             RecordBatch.StampLeaderEpoch(batch, Term);
@@ -127,6 +133,8 @@ internal sealed class RestoredLogWriter
             );
         }
 
+        if (!_cutTransactions.IsEmpty)
+            Append(EntryKind.Command, Term, 0, _manifest.TimeMs, _payloads.Copy(ClearProducersCommand.ToBytes()));
         if (_log.LastIndex >= _log.LastSegmentIndex)
             _log.Roll(_state, configuration: null, _nowMs);
         Append(EntryKind.NoOp, Term, 0, _manifest.TimeMs, payload: null);

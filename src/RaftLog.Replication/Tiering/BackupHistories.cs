@@ -14,6 +14,13 @@ public sealed record BackupHistories(BackupHistory Own, IReadOnlyList<BackupHist
 
     private IEnumerable<BackupHistory> All => Others.Append(Own);
 
+    private IEnumerable<(string History, string Source, Guid Topic)> Needs =>
+        from history in All
+        where !IsRetired(history.Id)
+        from source in history.Sources.Add(history.Id)
+        from topic in history.TopicOrigins.Select(static each => each.Topic).Append(Guid.Empty)
+        select (history.Id, source, topic);
+
     /// <summary>Returns a history that has taken a backup over; null if there is none.</summary>
     public BackupHistory? FindTaker(string backupId) => All.FirstOrDefault(each => each.TakenOver.Contains(backupId));
 
@@ -30,6 +37,9 @@ public sealed record BackupHistories(BackupHistory Own, IReadOnlyList<BackupHist
     /// <summary>Returns the histories that may list objects of another backup.</summary>
     public IEnumerable<BackupHistory> DependentsOf(string backupId) =>
         All.Where(each => each.Needs(backupId) && !IsRetired(each.Id));
+
+    /// <summary>True if a restore, or a retired cluster that has returned, may need more objects than before.</summary>
+    internal bool NeedsMoreThan(BackupHistories earlier) => Needs.Except(earlier.Needs).Any();
 
     /// <summary>Returns the other topic folders whose manifests may list the objects in one topic's folder.</summary>
     internal IEnumerable<(BackupHistory History, Guid Topic)> HoldersOf(string backupId, Guid topic)

@@ -39,4 +39,17 @@ public static class HeldObjects
 
         return free;
     }
+
+    /// <summary>
+    /// Deletes an object that was found unneeded according to <paramref name="histories"/>. Returns false instead if a
+    /// restore has begun since, so that a later sweep must decide again.
+    /// </summary>
+    public static async Task<bool> TryDeleteAsync(RemoteStorage storage, BackupHistories histories, string key)
+    {
+        var current = await storage.Folder.ConfirmAsync(histories.Own.Id, storage.Options.DeleteLease);
+        if (current.NeedsMoreThan(histories))
+            return false;
+        await storage.Client.DeleteAsync(key);
+        return true;
+    }
 }

@@ -4,10 +4,12 @@ namespace RaftLog.Replication.Tiering;
 public interface IBackupFolder
 {
     /// <summary>Confirms that the cluster may write to a folder, and returns the recent histories.</summary>
+    /// <param name="backupId">The folder.</param>
+    /// <param name="ageMax">The highest age of the histories; null for a whole lease.</param>
     /// <exception cref="UploadBlockedException">
     /// Another history has written to the folder, or taken it over.
     /// </exception>
-    Task<BackupHistories> ConfirmAsync(string backupId);
+    Task<BackupHistories> ConfirmAsync(string backupId, TimeSpan? ageMax = null);
 
     /// <summary>Makes the next <see cref="ConfirmAsync"/> read the store.</summary>
     void EndLease();

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Replication.Transactions;
@@ -15,6 +16,9 @@ internal sealed class ObjectWriter(RemoteStorageOptions options)
 
     private readonly List<ObjectFooter.Block> _blocks = [];
     private readonly Dictionary<Offset, AbortedTransaction> _abortedByMarker = [];
+
+    /// <summary>Each transactional producer's last batch; null if its marker has followed.</summary>
+    private readonly Dictionary<long, CutTransaction?> _lastBatches = [];
     private byte[] _buffer = [];
     private int _length;
     private int _blockStart;
@@ -35,6 +39,7 @@ internal sealed class ObjectWriter(RemoteStorageOptions options)
     {
         _blocks.Clear();
         _abortedByMarker.Clear();
+        _lastBatches.Clear();
         (_length, _blockStart, _chain, Epochs) = (0, 0, 0, EpochTable.Empty);
         (_blockTimestampMs, _newestTimeMs, _firstAppendTimeMs) = (-1, -1, null);
         return this;
@@ -62,6 +67,11 @@ internal sealed class ObjectWriter(RemoteStorageOptions options)
         _blockTimestampMs = Math.Max(_blockTimestampMs, timestampMs);
         _newestTimeMs = Math.Max(_newestTimeMs, timestampMs < 0 ? entry.AppendTimeMs : timestampMs);
         _firstAppendTimeMs ??= entry.AppendTimeMs;
+        if (entry.Kind == EntryKind.Data && new RecordBatchHeader(entry.PayloadSpan) is { IsTransactional: true } batch)
+            _lastBatches[batch.ProducerId] =
+                batch.IsControl || batch.RecordsCount == 0
+                    ? null
+                    : new CutTransaction(batch.ProducerId, batch.ProducerEpoch, entry.BaseOffset, IsAborted: false);
         return true;
     }
 
@@ -70,6 +80,21 @@ internal sealed class ObjectWriter(RemoteStorageOptions options)
     {
         foreach (var transaction in aborted)
             _abortedByMarker.TryAdd(transaction.LastOffset, transaction);
+    }
+
+    /// <summary>Returns the transactions that the object's end cuts, given those that an earlier end cuts.</summary>
+    internal ImmutableArray<CutTransaction> ListCutTransactions(IEnumerable<CutTransaction> earlier)
+    {
+        var aborted = new AbortedTransactions(_abortedByMarker.Values);
+        return
+        [
+            .. earlier.Where(each => !_lastBatches.ContainsKey(each.ProducerId)),
+            .. from each in _lastBatches.Values.OfType<CutTransaction>()
+            select each with
+            {
+                IsAborted = aborted.Contains(each.ProducerId, each.LastBatch),
+            },
+        ];
     }
 
     /// <summary>Returns the object's unnamed row, and its content, which is valid until <see cref="Reset"/>.</summary>

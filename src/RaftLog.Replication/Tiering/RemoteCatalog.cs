@@ -38,6 +38,9 @@ internal sealed record RemoteCatalog
     /// <summary>The leader's wall clock at the last upload.</summary>
     internal long UploadedAtMs { get; init; }
 
+    /// <summary>The transactions that a restore must end. A leader of release 0.3.0 drops the list.</summary>
+    internal ImmutableArray<CutTransaction> CutTransactions { get; init; } = [];
+
     /// <summary>The tiered end; zero without rows.</summary>
     internal EntryBoundary End => Rows.IsEmpty ? default : Rows[^1].End;
 
@@ -59,6 +62,7 @@ internal sealed record RemoteCatalog
             RequiredEnd = reader.ReadOffset(),
             RequiredCleanedEnd = reader.ReadOffset(),
             UploadedAtMs = reader.ReadNumber(),
+            CutTransactions = reader.HasMore() ? [.. reader.ReadList(() => CutTransaction.Read(reader))] : [],
         });
 
     internal byte[] ToBytes() => RemoteFormat.Encode(RemoteKind.Catalog, writer =>
@@ -69,6 +73,8 @@ internal sealed record RemoteCatalog
             );
             writer.WriteNumbers(LocalStart.Value, CleanedEnd.Value, CleanedHorizon.Value);
             writer.WriteNumbers(RequiredEnd.Value, RequiredCleanedEnd.Value, UploadedAtMs);
+            if (!CutTransactions.IsEmpty)
+                writer.WriteList(CutTransactions, each => each.Write(writer));
         });
 
     internal bool Covers(Offset offset) => !Rows.IsEmpty && Rows[0].Start.Offset <= offset && offset < End.Offset;
@@ -99,6 +105,7 @@ internal sealed record RemoteCatalog
         return Replace(0, count) with
         {
             Epochs = count < Rows.Length ? Epochs.TrimmedTo(Rows[count].Start.Index) : EpochTable.Empty,
+            CutTransactions = CutTransactions.RemoveAll(each => each.LastBatch < logStart),
         };
     }
 

@@ -153,7 +153,7 @@ public sealed class RemoteStorage : IDisposable
 
     private sealed class UnsharedFolder : IBackupFolder
     {
-        public Task<BackupHistories> ConfirmAsync(string backupId) =>
+        public Task<BackupHistories> ConfirmAsync(string backupId, TimeSpan? ageMax = null) =>
             Task.FromResult(new BackupHistories(new BackupHistory(backupId), [], 0));
 
         public void EndLease() { }

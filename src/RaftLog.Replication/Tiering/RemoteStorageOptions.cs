@@ -31,4 +31,7 @@ public sealed record RemoteStorageOptions
     /// The time between sweeps of an idle partition, and until a deleted topic's objects are deleted.
     /// </summary>
     public TimeSpan LongDelay => DeleteDelay * 24;
+
+    /// <summary>The highest age of the histories by which a broker deletes an object.</summary>
+    public TimeSpan DeleteLease => TimeSpan.FromTicks(Math.Min(DeleteDelay.Ticks / 8, 30 * TimeSpan.TicksPerSecond));
 }

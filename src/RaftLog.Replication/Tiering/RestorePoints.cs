@@ -38,6 +38,10 @@ public sealed class RestorePoints(RemoteStorage storage, string backupId, RaftGr
         }
     }
 
+    /// <summary>Returns the newest intact manifest up to a time in Unix ms; null if there is none.</summary>
+    public ValueTask<PartitionBackup?> FindAtAsync(long timeMs) =>
+        ReadAsync([]).FirstOrDefaultAsync(each => each.TimeMs <= timeMs);
+
     /// <summary>Returns a manifest together with its missing and corrupt objects.</summary>
     /// <param name="backup">A result of <see cref="ReadAsync"/>.</param>
     /// <param name="reads">Returns true if the next object's checksums are to be verified too.</param>
@@ -51,6 +55,12 @@ public sealed class RestorePoints(RemoteStorage storage, string backupId, RaftGr
         (_inventory, _isListedAgain) = (new ObjectInventory(storage, group), true);
         return await CheckAsync(backup, reads);
     }
+
+    /// <summary>True if an object is missing that an earlier <see cref="CheckAsync"/> has found.</summary>
+    public async Task<bool> HasLostMoreAsync(PartitionBackup checkedBefore) =>
+        (await CheckAsync(checkedBefore, static () => false))
+            .Lost.ExceptBy(checkedBefore.Lost.Select(static each => each.Key), static each => each.Key)
+            .Any();
 
     /// <summary>Finds the newest intact manifest, and checks that its objects exist; null if there is none.</summary>
     /// <param name="problems">Receives a sentence for each newer manifest that is corrupt.</param>

@@ -32,10 +32,10 @@ internal sealed class BackupFolder(
     internal static bool HasForeignRevision(BackupImage backup, IEnumerable<BackupRevision> stored) =>
         stored.Any(revision => revision.Number >= backup.Revision.Number && revision != backup.Revision);
 
-    public async Task<BackupHistories> ConfirmAsync(string backupId)
+    public async Task<BackupHistories> ConfirmAsync(string backupId, TimeSpan? ageMax = null)
     {
         // A later revision usually means only that this broker's metadata is a moment behind the controller's.
-        var reading = await ReadAsync(backupId);
+        var reading = await ReadAsync(backupId, ageMax ?? Lease);
         if (
             !await WaitForMetadataAsync(backup =>
                 backup.Id != backupId || !HasForeignRevision(backup, reading.Revisions)
@@ -66,7 +66,7 @@ internal sealed class BackupFolder(
 
     /// <summary>Returns the histories in the store. This cluster's own comes from its current metadata.</summary>
     internal async Task<BackupHistories> ReadHistoriesAsync(string backupId) =>
-        HistoriesOf((await ReadAsync(backupId)).Others);
+        HistoriesOf((await ReadAsync(backupId, Lease)).Others);
 
     public void EndLease()
     {
@@ -101,7 +101,7 @@ internal sealed class BackupFolder(
         );
     }
 
-    private Task<Reading> ReadAsync(string backupId)
+    private Task<Reading> ReadAsync(string backupId, TimeSpan ageMax)
     {
         lock (_lock)
         {
@@ -109,7 +109,7 @@ internal sealed class BackupFolder(
                 _reading is not var (id, startedAt, result)
                 || id != backupId
                 || result.IsFaulted
-                || (result.IsCompleted && time.GetElapsedTime(startedAt) >= Lease)
+                || (result.IsCompleted && time.GetElapsedTime(startedAt) >= ageMax)
             )
                 _reading = (backupId, time.GetTimestamp(), result = ReadStoreAsync());
             return result;

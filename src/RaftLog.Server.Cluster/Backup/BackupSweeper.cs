@@ -30,8 +30,8 @@ internal sealed class BackupSweeper(
             )
             {
                 // The metadata goes last, so that the folder is listed while it has objects.
-                await DeleteFolderAsync(RemoteKeys.TopicsFolder(id));
-                await DeleteFolderAsync($"{id}/");
+                if (await TryDeleteFolderAsync(RemoteKeys.TopicsFolder(id), histories))
+                    await TryDeleteFolderAsync($"{id}/", histories);
                 continue;
             }
 
@@ -41,9 +41,17 @@ internal sealed class BackupSweeper(
         }
     }
 
-    private async Task DeleteFolderAsync(string key)
+    private async Task<bool> TryDeleteFolderAsync(string key, BackupHistories histories)
     {
         foreach (var child in await storage.Client.ListAsync(key))
-            await (child.IsFolder ? DeleteFolderAsync(key + child.Name) : storage.Client.DeleteAsync(key + child.Name));
+        {
+            var deletion = child.IsFolder
+                ? TryDeleteFolderAsync(key + child.Name, histories)
+                : HeldObjects.TryDeleteAsync(storage, histories, key + child.Name);
+            if (!await deletion)
+                return false;
+        }
+
+        return true;
     }
 }

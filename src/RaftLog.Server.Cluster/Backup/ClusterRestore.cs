@@ -108,7 +108,7 @@ internal sealed class ClusterRestore(
         if (source is not null && histories.FindSuccessor(source) is { } successor)
             yield return $"The cluster left backup {source.Id}, and continued in {successor.Id}, which has its later records.";
         else if (source is not null && histories.FindTaker(source.Id) is { } taker)
-            yield return $"Backup {source.Id} was taken over by {taker.Id}, which has the later records. If that cluster runs, it may delete restored objects for 5 more minutes. Check the result after that time: raftlog cluster backup";
+            yield return $"Backup {source.Id} was taken over by {taker.Id}, which has the later records. The restore waits up to a minute, until that cluster has stopped deleting.";
     }
 
     /// <summary>Configs cause these changes, so they do not fail the restore. Call before the topics exist.</summary>

@@ -60,10 +60,11 @@ internal sealed class DeletedTopicSweeper(RemoteStorage storage, IClusterMetadat
             {
                 var folder = RemoteKeys.Folder(backupId, group);
                 var keys = (await _store.ListAsync(folder)).ConvertAll(each => folder + each.Name);
-                var free = await HeldObjects.ExceptHeldAsync(storage, await readHistories(), backupId, group, keys);
+                var histories = await readHistories();
+                var free = await HeldObjects.ExceptHeldAsync(storage, histories, backupId, group, keys);
                 isEmpty &= free.Count == keys.Count;
                 foreach (var key in free)
-                    await _store.DeleteAsync(key);
+                    isEmpty &= await HeldObjects.TryDeleteAsync(storage, histories, key);
             }
 
             return isEmpty;

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using RaftLog.Admin.Planning;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
+using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Server.Cluster.Backup;
@@ -114,6 +116,7 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
         // The sources must keep the objects even if this cluster stops, or loses the store, right after its commit.
         await cluster.DecideAsync(machine => BackupDecisions.AddSources(machine.Image, order), CancellationToken.None);
         await backup.Publisher.PublishAsync(CancellationToken.None);
+        await RequireHeldAsync(survey);
         await DecideAsync(machine =>
             machine.Image.Backup?.Id == ownId
                 ? decide(machine, order)
@@ -155,7 +158,7 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
             BitConverter.ToInt64(cluster.NewTopicId().ToByteArray()) & NonceMask
         );
         var items = await Concurrently.SelectAsync(survey.Partitions, async point =>
-            point.Backup is { } source
+            (cluster.Image.FormatLevel < ClusterFeatures.BranchLevel ? point.Backup?.AtLevel8() : point.Backup) is { } source
                 ? RestorePlan.Item.Of(point, await source.CopyToAsync(ownId, topics[point.Topic.Id].Id, nowMs, nonce))
                 : null
         );
@@ -164,6 +167,30 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
             OffsetBatches = positions.OffsetBatches,
         };
         await plan.WriteAsync(backup.Storage.Client, order.Plan);
+    }
+
+    /// <summary>
+    /// A backup that was taken over holds none of its objects. Its new owner may be deleting them, and notices this
+    /// restore only after <see cref="RemoteStorageOptions.DeleteLease"/>.
+    /// </summary>
+    private async Task RequireHeldAsync(BackupSurvey survey)
+    {
+        if ((await backup.ReadHistoriesAsync()).FindTaker(survey.Id) is not { } taker)
+            return;
+
+        // The second half is for requests that are in flight.
+        await Task.Delay(backup.Storage.Options.DeleteLease * 2, time);
+        var deleted = await Concurrently.SelectAsync(survey.Partitions, async point =>
+            point.Backup is { } chosen
+            && await new RestorePoints(backup.Storage, survey.Id, chosen.Group).HasLostMoreAsync(chosen)
+                ? point.Name
+                : null
+        );
+        if (Array.Find(deleted, static name => name is not null) is { } partition)
+            throw new BackupException(
+                ErrorCode.ResourceNotFound,
+                $"Backup {survey.Id} was taken over by {taker.Id}, which has just deleted objects of {partition}. Restore from {taker.Id}, or repeat the command to see what is left."
+            );
     }
 
     private async Task<RestoreResult> DecideAsync(Func<MetadataMachine, Decision<RestoreResult>> decide)

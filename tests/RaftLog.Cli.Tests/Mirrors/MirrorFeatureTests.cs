@@ -111,10 +111,8 @@ public class MirrorFeatureTests
         await pair.AtSource.DoAsync("topic restore orders --as restored --accept orders-0");
         await pair.MirrorAsync("--topics restored");
 
-        var promotion = await pair.AtTarget.RunAsync($"mirror promote kafka --yes --wait {(isCommitted ? 20 : 2)}s");
-        await pair.AtTarget.DoAsync("mirror promote kafka --yes --force");
+        await pair.AtTarget.DoAsync("mirror promote kafka --yes");
 
-        Assert.Equal(isCommitted ? ExitCode.Success : ExitCode.Conflict, promotion.ExitCode);
         var records = await MirrorPair.ReadAsync(pair.Target, "restored");
         Assert.Equal(isCommitted ? 2 : 1, records.Count);
         Assert.Equal(await MirrorPair.ReadAsync(source, "restored"), records);

@@ -204,6 +204,27 @@ public class BackupCheckTests
         Assert.Equal(isHeld, source.DataKeys.Count > 0);
     }
 
+    [Fact]
+    public void A_restore_that_begins_during_a_sweep_stops_its_deletions()
+    {
+        using var source = Evicted();
+        var (count, others) = (source.Store.Objects.Count, source.Folder.Others);
+        var topics = new Dictionary<Guid, int> { [Broker.Group.TopicId] = Broker.Group.Partition + 1 };
+        var deletions = 0;
+        source.FailStore(operation =>
+        {
+            if (operation == ObjectOperation.Delete && deletions++ == 0)
+                others.Add(new("b") { Sources = ["a"], Topics = topics });
+            return false;
+        });
+
+        source.Finish(source.Partition.TrimAsync(new Offset(100)));
+        source.Pass(60);
+
+        Assert.InRange(count, 3, int.MaxValue);
+        Assert.Equal(1, deletions);
+    }
+
     private static TieredBroker Evicted()
     {
         var broker = new TieredBroker().Open();

@@ -40,7 +40,8 @@ public class RestoredPartitionTests
         using var restored = new TieredBroker(source.Store, "b").Restore(downloads ? Compacted : TieredBroker.Evicting);
         restored.Produce(1);
 
-        Assert.Equal([1, 2], restored.ReadAll());
+        // Without a download, the two markers take offsets 2 and 3.
+        Assert.Equal([1, downloads ? 2 : 4], restored.ReadAll());
         Assert.True(restored.Partition.Status.LeaderEpoch > source.Partition.Status.LeaderEpoch);
     }
 

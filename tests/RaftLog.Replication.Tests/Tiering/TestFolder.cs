@@ -13,8 +13,8 @@ internal sealed class TestFolder(string id) : IBackupFolder
 
     internal bool IsDetaching { get; set; }
 
-    public Task<BackupHistories> ConfirmAsync(string backupId) =>
-        Task.FromResult(new BackupHistories(Own with { Id = backupId }, Others, SilentBeforeMs: 1));
+    public Task<BackupHistories> ConfirmAsync(string backupId, TimeSpan? ageMax = null) =>
+        Task.FromResult(new BackupHistories(Own with { Id = backupId }, [.. Others], SilentBeforeMs: 1));
 
     public void EndLease() { }
 

@@ -119,8 +119,6 @@ internal sealed partial class BackupModel
         Step("restore", $"{cluster.Name} from {from}, takes over: {order.TakesOver}");
         var promise = _promises.GetValueOrDefault(from, []);
         RestoreReport? report = null;
-        if (cluster.TakenOver.Contains(from))
-            cluster.ExemptForOneLease();
         Attempt(cluster, () => report = Restore(cluster, order));
         NoteGaps(cluster, report);
         if (report is not null && CheckRestore(cluster, report, promise, static group => group))

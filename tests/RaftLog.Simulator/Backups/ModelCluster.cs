@@ -99,12 +99,9 @@ internal sealed class ModelCluster(string name, Bucket bucket, ClusterSnapshot o
     internal void Published(string folder)
     {
         if (IsForked || IsRetired)
-            ExemptForOneLease();
+            _protectedFrom = bucket.Loop.Now + (bucket.Options.DeleteDelay / 2);
         (_published, IsForked) = ((folder, bucket.Loop.Now), false);
     }
-
-    /// <summary>Notes that the other clusters may not know of this cluster's needs until their leases end.</summary>
-    internal void ExemptForOneLease() => _protectedFrom = bucket.Loop.Now + (bucket.Options.DeleteDelay / 2);
 
     /// <summary>Returns the lost objects and pages whose records the broker may have evicted.</summary>
     internal IEnumerable<RemoteObject> FindLost(Partition partition, Offset? at = null) =>

@@ -16,7 +16,7 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor)
 {
     private const int DeletesPerCycle = 64;
 
-    private readonly Queue<string> _deletable = new();
+    private readonly Queue<(string Key, BackupHistories Histories)> _deletable = new();
     private HashSet<string> _unlisted = [];
     private long? _sweptAt;
     private Term? _keptTerm;
@@ -90,7 +90,7 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor)
 
         _deletable.Clear();
         if (!_awaitsManifest && (manifestKey is not null || leader.Settings.DeletesObjects))
-            unlisted.FindAll(_unlisted.Contains).ForEach(_deletable.Enqueue);
+            unlisted.FindAll(_unlisted.Contains).ForEach(key => _deletable.Enqueue((key, histories)));
 
         // The first sweep is always repeated, because a request of the previous leader may still arrive.
         _mayHaveGarbage = _sweptAt is null || unlisted.Count > 0 || lacksObjects;
@@ -100,8 +100,11 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor)
     /// <summary>Deletes some of the due objects. After a failure, a later sweep finds the object again.</summary>
     internal async Task DeleteSomeAsync()
     {
-        for (var i = 0; i < DeletesPerCycle && _deletable.TryDequeue(out var key); i++)
-            await leader.Storage.Client.DeleteAsync(key);
+        for (var i = 0; i < DeletesPerCycle && _deletable.TryDequeue(out var due); i++)
+        {
+            if (!await HeldObjects.TryDeleteAsync(leader.Storage, due.Histories, due.Key))
+                _deletable.Clear();
+        }
     }
 
     /// <summary>

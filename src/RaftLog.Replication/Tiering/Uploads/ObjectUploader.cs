@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using RaftLog.Primitives;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Objects;
@@ -58,6 +59,7 @@ internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
             {
                 Epochs = next.EpochsWith(copy.Epochs),
                 UploadedAtMs = leader.Source.NowMs,
+                CutTransactions = copy.CutTransactions.RemoveAll(each => each.LastBatch < leader.LogStart),
             }
         );
         return true;
@@ -271,12 +273,14 @@ internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
                 await leader.Io.RunAsync(leader.Log.Directory, copier.Step);
             }
 
+            var cut = writer.ListCutTransactions(editor.Current.CutTransactions);
             if (writer.IsEmpty)
-                return new Copy(null, copier.Next, EpochTable.Empty);
+                return new Copy(null, copier.Next, EpochTable.Empty, cut);
             var (row, content) = writer.Finish();
             var isEqual = (row.Bytes, row.FooterCrc, row.End) == (existing?.Bytes, existing?.FooterCrc, existing?.End);
-            return new Copy(isEqual ? existing : await leader.PutAsync(row, content), copier.Next, writer.Epochs);
+            return new Copy(isEqual ? existing : await leader.PutAsync(row, content), copier.Next, writer.Epochs, cut);
         });
 
-    private readonly record struct Copy(RemoteObject? Row, EntryBoundary Next, EpochTable Epochs);
+    /// <param name="CutTransactions">Valid if the copy ends at or after the tiered end.</param>
+    private readonly record struct Copy(RemoteObject? Row, EntryBoundary Next, EpochTable Epochs, ImmutableArray<CutTransaction> CutTransactions);
 }
