@@ -91,7 +91,7 @@ internal sealed class OffsetBranches(GroupContext context)
         {
             Position = position,
             LeaderEpoch = -1,
-            Metadata = isValid ? committed.Metadata : "",
+            Metadata = isValid ? committed.Metadata : FinishedLetters.RewindMetadata(committed.Metadata),
         };
     }
 

@@ -46,7 +46,12 @@ internal static class GroupOffsetRewind
             var wanted = (safe ?? last).Position;
 
             // The offset keeps its branch, so that the coordinator removes the lost cluster's members.
-            var moved = last with { Position = position, LeaderEpoch = -1, Metadata = "" };
+            var moved = last with
+            {
+                Position = position,
+                LeaderEpoch = -1,
+                Metadata = FinishedLetters.RewindMetadata(safe?.Metadata ?? ""),
+            };
             var change = new GroupRewind(
                 record.GroupId,
                 record.Topic,

@@ -149,9 +149,7 @@ internal sealed class ShareStateService
     private GroupSettings SettingsOf(string groupId) =>
         _services.Cluster.Configs.GroupSettings(_services.Cluster.Image, groupId);
 
-    /// <summary>
-    /// On the coordinator: returns start offset 0 for an added partition, and -1 where the group's config decides.
-    /// </summary>
+    /// <summary>Runs on the coordinator.</summary>
     private async Task<StateRow[]> FindStartsAsync(ShareStateCall call)
     {
         var group = await _groups.DecideAsync(call.GroupId, (shares, caller) =>
@@ -160,8 +158,8 @@ internal sealed class ShareStateService
         return
         [
             .. call.Rows.Select(row =>
-                group.HasMembers && group.Topics.TryGetValue(row.TopicId, out var initialCount)
-                    ? new StateRow { StartOffset = row.Partition >= initialCount ? 0 : -1 }
+                group.StartOffsetIn(row.TopicId, row.Partition) is { } start
+                    ? new StateRow { StartOffset = start }
                     : ShareCalls.RowOf(row.Partition, ErrorCode.GroupIdNotFound)
             ),
         ];

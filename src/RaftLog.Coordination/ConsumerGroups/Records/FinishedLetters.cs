@@ -7,7 +7,15 @@ namespace RaftLog.Coordination.ConsumerGroups.Records;
 
 /// <summary>The last record that a redrive has sent to a partition.</summary>
 /// <param name="Checksum">Tells the record from another at its offset.</param>
-public readonly record struct RedrivenRecord(string Topic, int Partition, long Offset, uint Checksum);
+public readonly record struct RedrivenRecord(string Topic, int Partition, long Offset, uint Checksum)
+{
+    /// <summary>
+    /// True if the offset is beyond its partition's end, or has another record. Retention and compaction cause neither.
+    /// </summary>
+    /// <param name="end">The partition's end offset.</param>
+    /// <param name="checksum">That of the record at the offset; null if there is none.</param>
+    public bool IsLost(long end, uint? checksum) => Offset >= end || (checksum ?? Checksum) != Checksum;
+}
 
 /// <summary>
 /// The offsets of a dead-letter partition that need no redrive. They are stored as an offset commit: the offset is the
@@ -92,6 +100,24 @@ public sealed class FinishedLetters
         catch (FormatException)
         {
             return true;
+        }
+    }
+
+    /// <summary>
+    /// Returns the metadata for an offset that has moved back. It keeps only a redrive's sent records, so that the next
+    /// run still notices their loss.
+    /// </summary>
+    public static string RewindMetadata(string metadata)
+    {
+        try
+        {
+            var rewound = new FinishedLetters();
+            rewound._sent.AddRange(FromCommit(0, metadata).Sent);
+            return rewound.ToCommit().Metadata;
+        }
+        catch (FormatException)
+        {
+            return "";
         }
     }
 

@@ -21,4 +21,13 @@ public sealed record ShareGroupView(ErrorCode Error = ErrorCode.None, string? Me
     /// are read from their beginning (KAFKA-20742).
     /// </summary>
     public ImmutableDictionary<Guid, int> Topics { get; init; } = ImmutableDictionary<Guid, int>.Empty;
+
+    /// <summary>
+    /// Returns where the group starts in a partition without delivery state: 0 for an added partition, and -1 where
+    /// the group's config decides. Null unless a member reads the topic.
+    /// </summary>
+    public long? StartOffsetIn(Guid topicId, int partition) =>
+        !HasMembers || !Topics.TryGetValue(topicId, out var initialCount) ? null
+        : partition >= initialCount ? 0
+        : -1;
 }

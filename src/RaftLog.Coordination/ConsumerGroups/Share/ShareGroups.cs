@@ -117,7 +117,8 @@ public sealed class ShareGroups
         context.TryFind(groupId, out _) ? $"Group {groupId} is not a share group." : $"Group {groupId} not found.";
 
     /// <summary>
-    /// Records new topics. In a topic that was created after the subscription, all partitions count as added.
+    /// Records new topics. All partitions count as added in a topic that was created after the subscription, or that
+    /// has replaced one of the group's topics.
     /// </summary>
     internal static void AddTopics(
         GroupDecision decision,
@@ -130,14 +131,18 @@ public sealed class ShareGroups
         foreach (
             var topic in topics.ExceptBy(group.Topics.Select(static known => known.TopicId), static topic => topic.Id)
         )
+        {
+            var isInitial = predateSubscription && !all.Exists(stored => Succeeds(topic, stored));
             all.Add(
                 new()
                 {
                     TopicId = topic.Id,
                     TopicName = topic.Name,
-                    Partitions = [.. Enumerable.Range(0, predateSubscription ? topic.Partitions.Length : 0)],
+                    Partitions = [.. Enumerable.Range(0, isInitial ? topic.Partitions.Length : 0)],
                 }
             );
+        }
+
         WriteTopics(decision, group, all);
     }
 
@@ -189,10 +194,13 @@ public sealed class ShareGroups
             group.Write(decision, new ShareTopicsRecord(group.Id, new() { InitializedTopics = topics }));
     }
 
+    private static bool Succeeds(TopicImage topic, StoredTopic stored) =>
+        topic.Name == stored.TopicName && topic.BranchOf(0).SucceedsAll;
+
     private StoredTopic? SuccessorOf(StoredTopic stored) =>
         _context.DeletedTopics.Contains(stored.TopicId)
         && _context.Topics.TryGet(stored.TopicName, out var topic)
-        && topic.BranchOf(0).SucceedsAll
+        && Succeeds(topic, stored)
             ? new() { TopicId = topic.Id, TopicName = topic.Name }
             : null;
 
