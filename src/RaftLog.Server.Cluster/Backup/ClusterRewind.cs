@@ -1,4 +1,5 @@
 using RaftLog.Configs;
+using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
@@ -21,17 +22,19 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
     /// <returns>The survey with the rewound share groups, and the consumer groups' positions.</returns>
     internal async Task<(BackupSurvey, RestoredPositions)> PlanAsync(BackupSurvey survey, bool keepsPositions)
     {
+        var outputs = new OutputProgress(keepsPositions ? [] : OutputsOf(survey));
         if (!keepsPositions)
         {
             var queues = await Concurrently.SelectAsync(
                 survey.Partitions,
-                new QueueRewind(storage, cluster.Configs, survey).ApplyAsync
+                new QueueRewind(storage, cluster.Configs, survey, outputs).ApplyAsync
             );
             survey = survey with { Partitions = Array.ConvertAll(queues, static each => each.Point) };
             Changes.AddRange(queues.SelectMany(static each => each.Changes));
         }
 
-        var (safeMs, branchId) = (keepsPositions ? long.MaxValue : SafeTimeOf(survey), cluster.NewTopicId());
+        var branchId = cluster.NewTopicId();
+        var level8SafeMs = keepsPositions ? long.MaxValue : outputs.SafeMs + 1;
         var branches = survey.Partitions.ToDictionary(
             static point => (point.Topic.Name, point.Index),
             point => (TopicId: point.Topic.Id, Branch: point.BranchAs(branchId))
@@ -39,7 +42,6 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
         var hasBranches = cluster.Image.FormatLevel >= ClusterFeatures.BranchLevel;
         var earlier = hasBranches ? await ReadEarlierPlanAsync(survey.Metadata.Image) : null;
 
-        // A commit in the last millisecond may have followed the upload of its output.
         var shards = await Concurrently.SelectAsync(
             [
                 .. from point in survey.Partitions
@@ -49,8 +51,8 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
             ],
             shard =>
                 hasBranches
-                    ? PlanShardAsync(shard.Backup, keepsPositions ? safeMs : safeMs - 1, branches, earlier)
-                    : PlanLevel8ShardAsync(shard.Backup, safeMs, survey, shard.CompleteMs)
+                    ? PlanShardAsync(survey.Id, shard.Backup, outputs.SafeMs, branches, earlier)
+                    : PlanLevel8ShardAsync(shard.Backup, level8SafeMs, survey, shard.CompleteMs)
         );
         Report(survey, shards);
         var rows = branches.Select(static each =>
@@ -58,13 +60,14 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
         );
         var positions = new RestoredPositions([.. rows])
         {
-            SafeMs = safeMs,
+            SafeMs = level8SafeMs,
             OffsetBatches = hasBranches ? [.. shards.SelectMany(static each => each.Batches)] : null,
         };
         return (survey, positions);
     }
 
-    private static async Task<Shard> PlanShardAsync(
+    private async Task<Shard> PlanShardAsync(
+        string backupId,
         PartitionBackup offsets,
         long safeMs,
         Dictionary<(string Topic, int Partition), (Guid TopicId, Branch Branch)> branches,
@@ -72,6 +75,7 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
     )
     {
         var history = await CommitHistory.ReadAsync(offsets, safeMs, static _ => true);
+        await history.AddSafeCommitsAsync(new RestorePoints(storage, backupId, offsets.Group));
         var pending = earlier?.BatchesMissingFrom(offsets) ?? [];
         pending.ForEach(history.AddRewinds);
         var shard = new Shard(offsets.Group.Partition, history, GroupOffsetRewind.Plan(history, branches));
@@ -94,12 +98,15 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
     }
 
     /// <summary>A group may have written to any partition, also of a topic that is newer than the metadata.</summary>
-    private static long SafeTimeOf(BackupSurvey survey) =>
-        survey
-            .Partitions.Where(static each => each is { IsUploaded: true, Backup: not null, Topic.IsInternal: false })
-            .Select(static each => each.CompleteMs)
-            .Append(survey.Metadata.TimeMs)
-            .Min();
+    private static List<(string Name, long CompleteMs)> OutputsOf(BackupSurvey survey) =>
+        [
+            .. survey
+                .Partitions.Where(static each =>
+                    each is { IsUploaded: true, Backup: not null, Topic.IsInternal: false }
+                )
+                .Select(static each => (each.Name, each.CompleteMs)),
+            ("metadata", survey.Metadata.TimeMs),
+        ];
 
     private static IEnumerable<RestorePlan.Item> ItemsOf(BackupSurvey survey) =>
         from point in survey.Partitions

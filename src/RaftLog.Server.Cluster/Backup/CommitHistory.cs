@@ -40,6 +40,20 @@ internal sealed class CommitHistory
         return history;
     }
 
+    /// <summary>Finds the safe commits that compaction has removed, in an earlier state of the partition.</summary>
+    internal async Task AddSafeCommitsAsync(RestorePoints manifests)
+    {
+        var unknown = _offsets.Where(static each => each.Value.Safe is null).ToList();
+        if (unknown.Count == 0 || await manifests.FindAtAsync(_safeMs) is not { } manifest)
+            return;
+        var earlier = await ReadAsync(await manifests.CheckAsync(manifest, static () => true), _safeMs, _mayHaveOutput);
+        foreach (var (key, commits) in unknown)
+        {
+            if (earlier._offsets.GetValueOrDefault(key)?.Safe is { } safe)
+                commits.Confirm(safe with { Order = -1 });
+        }
+    }
+
     /// <summary>Adds a batch of an earlier restore's plan, which depends on no output.</summary>
     internal void AddRewinds(byte[] batch) => Observe(batch, appendTimeMs: long.MinValue);
 

@@ -1,3 +1,4 @@
+using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Replication.Shares;
 using RaftLog.Replication.Tiering;
@@ -5,12 +6,17 @@ using RaftLog.Replication.Tiering;
 namespace RaftLog.Server.Cluster.Backup;
 
 /// <summary>
-/// Moves a share group back if its partition was uploaded later than its dead-letter topic. A record would otherwise be
-/// restored as finished, without its dead letter.
+/// Moves a share group back if its partition was uploaded later than its output. A record would otherwise be restored
+/// as finished, without its dead letter or the records that its worker wrote.
 /// </summary>
-internal sealed class QueueRewind(RemoteStorage storage, ConfigLookup configs, BackupSurvey survey)
+internal sealed class QueueRewind(
+    RemoteStorage storage,
+    ConfigLookup configs,
+    BackupSurvey survey,
+    OutputProgress outputs
+)
 {
-    private const string Reason = "The dead letters of its last records may be missing.";
+    private const string Reason = "The output or the dead letters of its last records may be missing.";
 
     private readonly ILookup<string, RestorePoint> _topics = survey.Partitions.ToLookup(static each => each.Topic.Name);
 
@@ -21,11 +27,11 @@ internal sealed class QueueRewind(RemoteStorage storage, ConfigLookup configs, B
             return (point, changes);
         foreach (var group in ShareRewind.GroupsOf(backup))
         {
-            if (FindLettersCompleteMs(group) is not { } completeMs || backup.TimeMs <= completeMs)
+            // A state has only the outcomes from before its time.
+            var completeMs = Math.Min(outputs.SafeMs + 1, FindLettersCompleteMs(group) ?? long.MaxValue);
+            if (backup.TimeMs <= completeMs)
                 continue;
-            var earlier = await new RestorePoints(storage, survey.Id, backup.Group)
-                .ReadAsync([])
-                .FirstOrDefaultAsync(each => each.TimeMs <= completeMs);
+            var earlier = await new RestorePoints(storage, survey.Id, backup.Group).FindAtAsync(completeMs);
             if (ShareRewind.Apply(backup, group, earlier) is not var (rewound, from, to))
                 continue;
             backup = rewound;
@@ -33,7 +39,7 @@ internal sealed class QueueRewind(RemoteStorage storage, ConfigLookup configs, B
             var reason =
                 to >= start
                     ? Reason
-                    : $"The dead letters of offsets {to} to {start - 1} may be missing, but those records were trimmed, and cannot be delivered again.";
+                    : $"The output of offsets {to} to {start - 1} may be missing, but those records were trimmed, and cannot be delivered again.";
             changes.Add(new GroupRewind(group, point.Topic.Name, point.Index, from, Math.Max(to, start), reason));
         }
 

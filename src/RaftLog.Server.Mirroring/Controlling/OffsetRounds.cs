@@ -1,3 +1,4 @@
+using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Server.Mirroring.Calls;
 using RaftLog.Server.Mirroring.Sources;
@@ -117,19 +118,14 @@ internal sealed class OffsetRounds(
         }
 
         // A transaction's offsets can be committed before its markers are written.
-        _awaited =
-        [
+        var outputs = new OutputProgress([
             .. from end in held.Ends
             let copy = reports[end.Key]
             where image.TryGetTopic(end.Key.Topic, out var topic) && topic.IsMirrored
-            where
-                !(
-                    copy.LastStableOffset?.Value >= end.Value
-                    || copy.State == MirrorCondition.Failed
-                    || IsLost(copy.Problem)
-                )
-            select end.Key.ToString(),
-        ];
+            where copy.State != MirrorCondition.Failed && !IsLost(copy.Problem)
+            select (end.Key.ToString(), copy.LastStableOffset?.Value >= end.Value ? held.ReadAtMs + 1 : 0),
+        ]);
+        _awaited = outputs.FindBehind(held.ReadAtMs);
         if (_awaited.Count > 0)
             return;
         _writeProblems = await groups.WriteAsync(held.Survey, reports, ct);

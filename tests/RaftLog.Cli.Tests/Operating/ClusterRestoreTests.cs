@@ -140,6 +140,54 @@ public class ClusterRestoreTests
             (await scene.DoAsync("cluster backup -o json")).Items.Single().GetProperty("id").GetString();
     }
 
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_restore_notices_that_the_new_owner_of_its_backup_deletes_an_object()
+    {
+        var (store, _) = await LoseAsync();
+        var objects = store.Store.Objects.Keys.Where(static key => Path.GetExtension(key) == ".log").ToList();
+        await using (var owner = await LiveCluster.StartAsync(1, store: store))
+            await owner.Administrator().DoAsync("cluster restore --take-over --yes");
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var plans = store.Store.Objects.Keys.Count(IsPlan);
+
+        var restore = live.Administrator().RunAsync($"cluster restore --from={objects[0].Split('/')[^5]}");
+        await Waiting.UntilAsync(() => store.Store.Objects.Keys.Count(IsPlan) > plans);
+        objects.ForEach(key => store.Store.Objects.TryRemove(key, out _));
+
+        (await restore).Fails(ExitCode.NotFound, "has just deleted objects");
+
+        static bool IsPlan(string key) => Path.GetExtension(key) == ".plan";
+    }
+
+    [Fact]
+    public async Task A_group_is_rewound_to_a_safe_commit_that_compaction_has_removed()
+    {
+        const string Offsets = "__consumer_offsets";
+        var (store, lost) = await LoseAsync(async scene =>
+        {
+            await CommitAsync(scene, (2, ""));
+            await scene.DoAsync($"topic config set {Offsets} segment.ms=1000 min.cleanable.dirty.ratio=0 --yes");
+            var host = scene.Live.Cluster[1].Server!.Node.Host;
+            var shard = host.Partitions.Single(static each =>
+                each is { Name.Topic: Offsets, Status.HighWatermark.Value: > 0 }
+            );
+            var end = shard.Status.HighWatermark;
+            await Waiting.UntilAsync(async () =>
+            {
+                await scene.Live.Cluster.Time.AdvanceAsync(TimeSpan.FromSeconds(10));
+                await CommitAsync(scene, (2, ""));
+                return shard.CompactionProgress.End > end;
+            });
+            await UploadAsync(scene, Offsets);
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        await live.Administrator().DoAsync("cluster restore --accept *");
+
+        Assert.Equal(1, (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct))[new(lost.Orders, 0)]);
+    }
+
     [Theory]
     [InlineData("", false, 3, "rewinds 1 group")]
     [InlineData("--keep-positions", false, 4, "")]
