@@ -1,4 +1,6 @@
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
 
 namespace RaftLog.Coordination.Schemas;
 
@@ -44,7 +46,9 @@ public static class SchemaDecisions
     public static string? HistoryOf(MetadataImage metadata)
     {
         var branch = metadata.TopicsByName.GetValueOrDefault(TopicNames.Schemas)?.Branches.GetValueOrDefault(0);
-        return branch is null && metadata.RollbackId == Guid.Empty
+        var wasRecovered =
+            metadata.FormatLevel >= ClusterFeatures.BranchLevel && ClusterDecisions.HasLostMetadata(metadata);
+        return branch is null && metadata.RollbackId == Guid.Empty && !wasRecovered
             ? metadata.Backup?.RestoredFrom
             : $"{metadata.Backup?.RestoredFrom}/{metadata.RollbackId:N}/{branch?.Id:N}";
     }

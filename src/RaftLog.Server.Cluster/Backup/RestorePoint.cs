@@ -37,7 +37,7 @@ internal sealed record RestorePoint(TopicImage Topic, int Index, bool IsUploaded
 
     /// <summary>Returns the branch with which the restored partition starts.</summary>
     /// <param name="isRelated">
-    /// False if this cluster may have left the backup's history without recording a branch, as in a rollback.
+    /// False if this cluster may have left the backup's history without recording where, as in a rollback.
     /// </param>
     internal Branch BranchAs(Guid id, bool isRelated = true)
     {

@@ -197,10 +197,13 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// <summary>After a rollback of the whole cluster, the first controller is a broker that was rolled back.</summary>
     private async Task RecordRollbackAsync(CancellationToken cancellationToken)
     {
-        var id = Guid.NewGuid();
+        var (id, nowMs) = (Guid.NewGuid(), _node.Calendar.GetUtcNow().ToUnixTimeMilliseconds());
         try
         {
-            await Metadata.DecideAsync(machine => BackupDecisions.RecordRollback(machine.Image, id), cancellationToken);
+            await Metadata.DecideAsync(
+                machine => BackupDecisions.RecordRollback(machine.Image, id, nowMs),
+                cancellationToken
+            );
         }
         catch (MetadataUnavailableException)
         {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
 using RaftLog.Replication.Hosting;
@@ -17,9 +18,6 @@ namespace RaftLog.Server.Cluster.Recovery;
 /// </summary>
 internal static class MetadataRecovery
 {
-    /// <summary>The minimum number of producer ids to skip, in case the clock is wrong: a million blocks.</summary>
-    private const long ProducerIdStep = 1_000_000L * MetadataMachine.ProducerIdBlockSize;
-
     /// <summary>An upper bound on the number of feature updates in the lost entries.</summary>
     private const long FeaturesEpochStep = 1_000_000;
 
@@ -133,18 +131,16 @@ internal static class MetadataRecovery
     }
 
     /// <summary>
-    /// Advances counters past any value that the lost entries could have used. Producer ids restart at the current time
-    /// in microseconds, so that two recoveries from the same backup do not share ids either. The backup moves to a
-    /// new folder, because the lost entries may have created topics and partitions in the old one.
+    /// Advances counters past any value that the lost entries could have used. The backup moves to a new folder,
+    /// because the lost entries may have created topics and partitions in the old one.
     /// </summary>
     private static ReadOnlySpan<byte> SkipCounters(MetadataImage image, DateTimeOffset now)
     {
-        var nextProducerId = Math.Max(image.NextProducerId + ProducerIdStep, now.ToUnixTimeMilliseconds() * 1000);
         var output = new ArrayBufferWriter<byte>();
         MetadataRecordCodec.Write(
             output,
             [
-                new AllocateProducerIdsRecord(NodeId.None, nextProducerId),
+                ClusterDecisions.SkipProducerIds(image, now.ToUnixTimeMilliseconds()),
                 .. image.Features.Select(feature => new FeatureLevelRecord(
                     feature.Key,
                     feature.Value,

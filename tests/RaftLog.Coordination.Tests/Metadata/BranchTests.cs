@@ -1,4 +1,7 @@
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Coordination.Schemas;
 using RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 using RaftLog.Primitives;
 
@@ -7,6 +10,8 @@ namespace RaftLog.Coordination.Tests.Metadata;
 /// <summary>Positions across the branches of a partition (ADR 0044).</summary>
 public sealed class BranchTests
 {
+    private const long NowMs = 1_800_000_000_000;
+
     private static readonly Branch First = Branch.First(Id(0));
 
     [Theory]
@@ -31,6 +36,31 @@ public sealed class BranchTests
 
         Assert.Equal((10, 30), (later.Resolve(First.Id, 50), later.Resolve(elected.Id, 50)));
         Assert.All([First, elected, later], each => Assert.Equal(10, restored.Resolve(each.Id, 50)));
+    }
+
+    [Fact]
+    public void A_metadata_recovery_starts_a_new_history_of_schema_ids()
+    {
+        var image = MetadataImage.Empty with { FormatLevel = ClusterFeatures.BranchLevel };
+        var recovered = MetadataReplay.Apply(image, ClusterDecisions.SkipProducerIds(image, NowMs));
+
+        Assert.Null(SchemaDecisions.HistoryOf(image));
+        Assert.NotNull(SchemaDecisions.HistoryOf(recovered));
+    }
+
+    [Fact]
+    public void A_rollback_keeps_every_position_on_a_new_branch_and_reuses_no_producer_id()
+    {
+        var backup = TestTopics.Image(("t", 1)) with { FormatLevel = ClusterFeatures.BranchLevel };
+
+        var (first, second) = (RollBack(NowMs), RollBack(NowMs + 60_000));
+
+        var topic = first.TopicsByName["t"];
+        Assert.Equal((Id(1), 25), (topic.BranchOf(0).Id, topic.BranchOf(0).Resolve(topic.Id, 25)));
+        Assert.InRange(first.NextProducerId, backup.NextProducerId + 1_000_000, second.NextProducerId - 1_000_000);
+
+        MetadataImage RollBack(long nowMs) =>
+            MetadataReplay.Apply(backup, BackupDecisions.RecordRollback(backup, Id(1), nowMs).Records);
     }
 
     [Fact]

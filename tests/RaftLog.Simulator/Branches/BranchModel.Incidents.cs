@@ -85,7 +85,11 @@ internal sealed partial class BranchModel
         if (name.Topic == TopicNames.ConsumerOffsets)
             _offsets.Clear();
         foreach (var processor in _processors.Where(each => each.Name == name.Topic))
-            processor.Excused.UnionWith(processor.Consumer.Received);
+        {
+            processor.LoseOutput();
+            if (_random.Chance(0.5))
+                (processor as TransactionalProcessor)?.LoseCoordinatorRecords(1 + _random.Next(4));
+        }
 
         var survey = new ReplicaSurvey(
             [copy.Log with { Term = _site.Logs(name.Topic)[name.Partition].Partition.Status.LeaderEpoch }],
@@ -156,6 +160,12 @@ internal sealed partial class BranchModel
                 $"{order.TopicId} of {order.From} up to {string.Join(", ", report.Survey.Partitions.Select(static each => each.Backup?.EndOffset))}"
             );
             _offsets.Clear();
+            if (
+                report.Warnings.Any(static each =>
+                    each.StartsWith("The output and the dead letters", StringComparison.Ordinal)
+                )
+            )
+                _processors.OfType<ModelQueue>().Single().LoseOutput();
             return true;
         }
         catch (BackupException e) when (e.Error == Protocol.ErrorCode.ResourceNotFound)
@@ -175,9 +185,9 @@ internal sealed partial class BranchModel
         var report = broker.Await(() => restore.RunAsync(new ClusterRestoreOrder(from, [], ["*"])));
         Step("cluster restore", $"from {from}: {string.Join(", ", report?.Rewinds ?? [])}");
 
-        // A running consumer with an open transaction fails, and the others may find the new cluster.
+        // A running consumer may find the new cluster.
         foreach (var processor in _processors.Where(each => from != _folders[^1] || _random.Chance(0.5)))
-            processor.Consumer.Stop();
+            processor.Stop();
         if (!_site.HasInput)
             CreateInput();
         return true;
@@ -186,7 +196,7 @@ internal sealed partial class BranchModel
     private void TakeOfflineBackup()
     {
         Step("offline backup");
-        Array.ForEach(_processors, static each => each.FinishTransaction());
+        Array.ForEach(_processors, static each => each.Finish());
         _offlineBackups.Add(_site.Cluster.Stop());
         _site.Resume();
 
@@ -201,10 +211,11 @@ internal sealed partial class BranchModel
             return false;
         Step("roll back");
         LoseCluster();
-        Array.ForEach(_processors, static each => each.Consumer.Stop());
+        foreach (var processor in _processors.Where(_ => _random.Chance(0.5)))
+            processor.Stop();
         _site.Start(Pick(_offlineBackups));
         _site.Decide(machine =>
-            BackupDecisions.RecordRollback(machine.Image, _site.Cluster.Broker.Metadata.NewTopicId())
+            BackupDecisions.RecordRollback(machine.Image, _site.Cluster.Broker.Metadata.NewTopicId(), _site.Loop.NowMs)
         );
         _site.BackUp();
         return true;

@@ -11,9 +11,22 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 /// </remarks>
 public static class BackupDecisions
 {
-    /// <summary>Notes that the cluster has started from an offline backup.</summary>
-    public static Decision<bool> RecordRollback(MetadataImage image, Guid id) =>
-        image.FormatLevel >= ClusterFeatures.BranchLevel ? new([new RollbackRecord(id)], true) : new([], false);
+    /// <summary>
+    /// Notes that the cluster has started from an offline backup. Its stored offsets are valid, but running clients are
+    /// ahead of them. Each partition therefore starts a branch, which removes the groups' members. New producers must
+    /// not get the ids of running ones.
+    /// </summary>
+    public static Decision<bool> RecordRollback(MetadataImage image, Guid id, long nowMs)
+    {
+        var skip = ClusterDecisions.SkipProducerIds(image, nowMs);
+        if (image.FormatLevel < ClusterFeatures.BranchLevel)
+            return new([skip], false);
+        var branches =
+            from topic in image.TopicsByName.Values
+            from partition in topic.Partitions
+            select (topic.GroupOf(partition.Index), topic.BranchOf(partition.Index).Fork(id, sharedEnd: long.MaxValue));
+        return new([skip, new RollbackRecord(id), new BranchesRecord([.. branches])], true);
+    }
 
     /// <summary>
     /// Returns the error message for an operation on histories in a cluster that does not have them yet.

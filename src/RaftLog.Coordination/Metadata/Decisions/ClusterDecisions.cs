@@ -7,7 +7,7 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata.Decisions;
 
 /// <summary>Handles broker registration, producer id allocation, features and the format level.</summary>
-internal static class ClusterDecisions
+public static class ClusterDecisions
 {
     /// <summary>The number of producer ids allocated to a broker at a time, as in Kafka.</summary>
     public const int ProducerIdBlockSize = 1000;
@@ -17,6 +17,22 @@ internal static class ClusterDecisions
 
     /// <summary>Below the ids that follow a metadata recovery, which start at the time in microseconds.</summary>
     private const long FirstProducerIdMax = 1_000_000_000_000_000;
+
+    /// <summary>A time in 2020, in microseconds. No cluster counts its ids that far.</summary>
+    private const long RecoveredProducerIdMin = 1_600_000_000_000_000;
+
+    /// <summary>The minimum number of producer ids to skip, in case the clock is wrong: a million blocks.</summary>
+    private const long ProducerIdStep = 1_000_000L * MetadataMachine.ProducerIdBlockSize;
+
+    /// <summary>
+    /// Skips the producer ids that lost metadata may have allocated. They restart at the current time in microseconds,
+    /// so that two recoveries from the same backup do not share ids either.
+    /// </summary>
+    public static AllocateProducerIdsRecord SkipProducerIds(MetadataImage image, long nowMs) =>
+        new(NodeId.None, Math.Max(image.NextProducerId + ProducerIdStep, nowMs * 1000));
+
+    /// <summary>True after <see cref="SkipProducerIds"/>. The metadata may then lack topics too.</summary>
+    internal static bool HasLostMetadata(MetadataImage image) => image.NextProducerId >= RecoveredProducerIdMin;
 
     /// <summary>Returns the bootstrap records of a new cluster; none if it is already bootstrapped.</summary>
     public static Decision<MetadataResult> Form(MetadataImage image, ImmutableSortedSet<int> voters, int formatLevelMax)
