@@ -9,7 +9,7 @@ namespace RaftLog.Cli.Queues.Redrive;
 /// Leaves out the letters whose records would make compaction delete a newer, unfinished record. An instance serves one
 /// pass over the letters, and reads each compacted partition once.
 /// </summary>
-internal sealed class CompactionCheck(Invocation run, RaftLogClient client, string group, LetterSources sources)
+internal sealed class CompactionCheck(Invocation run, RaftLogClient client, string group)
 {
     private readonly Dictionary<string, bool> _isCompacted = [];
 
@@ -33,7 +33,7 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
                 _newest[source] = await FindUnfinishedAsync(source);
         }
 
-        return [.. results.OrderBy(result => NewestOf(result) is null ? 0 : OffsetOf(result.Letter)).Select(Check)];
+        return [.. results.OrderBy(result => NewestOf(result) is null ? 0 : OffsetOf(result)).Select(Check)];
     }
 
     /// <summary>Leaves out a letter whose record would replace a newer record.</summary>
@@ -48,7 +48,7 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
         result is { Problem: null, Letter.Source: { } source } ? _newest[source] : null;
 
     /// <summary>The letters of an earlier topic of the same name are older than all records.</summary>
-    private long OffsetOf(DeadLetter letter) => letter.SourceOffset + (sources.IsRecreated(letter) ? long.MinValue : 0);
+    private static long OffsetOf(ResolvedLetter result) => result.Letter.SourceOffset + (result.IsOfEarlierTopic ? long.MinValue : 0);
 
     private ResolvedLetter Check(ResolvedLetter result)
     {
@@ -60,7 +60,7 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
             };
         if (NewestOf(result) is not { } newest || result.Record.Key is not { } bytes)
             return result;
-        var (key, offset) = (Convert.ToBase64String(bytes), OffsetOf(result.Letter));
+        var (key, offset) = (Convert.ToBase64String(bytes), OffsetOf(result));
         if (newest.GetValueOrDefault(key, offset) > offset)
             return LeaveOut(result);
         newest[key] = offset;

@@ -147,7 +147,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
             isolation: Isolation.ReadCommitted
         );
         var next = progress.ToDictionary(static p => p.Key, static p => p.Value.FirstUnfinished);
-        var compaction = Sources is null ? null : new CompactionCheck(run, client, group, Sources);
+        var compaction = Sources is null ? null : new CompactionCheck(run, client, group);
         List<DeadLetter> chunk = [];
         var (records, letters) = (0L, 0L);
         await using var reader = client.CreateReader<byte[], byte[]>(topic);

@@ -62,8 +62,11 @@ internal sealed class LetterSources(
                     all.TryGetValue(letter.SourceOffset, out var original)
                     && NeedsOriginal(letter)
                     && letter.MayDescribe(original);
+                var isOfEarlierTopic = !isFound && HasOtherTopicId(letter);
                 var problem = (isFound, letter) switch
                 {
+                    _ when isOfEarlierTopic && !(allowsRecreated && letter.HasCopy) =>
+                        $"Topic {letter.Source?.Topic} was deleted and created again{(letter.HasCopy ? "; --recreated sends the copy to the new topic" : ", and the letter has no copy")}.",
                     (true, { MayBeAborted: true }) when !committed.ContainsKey(letter.SourceOffset) =>
                         "The record's transaction was aborted, or is not decided yet.",
                     (false, { HasCopy: false }) =>
@@ -72,7 +75,7 @@ internal sealed class LetterSources(
                         $"The outcome of the record's transaction is unknown. {absence} --unknown-outcome sends the copy anyway.",
                     _ => null,
                 };
-                return new(letter, letter.HasCopy ? letter.Copy() : original, problem);
+                return new(letter, letter.HasCopy ? letter.Copy() : original, problem) { IsOfEarlierTopic = isOfEarlierTopic };
             }
         }
 
@@ -81,10 +84,7 @@ internal sealed class LetterSources(
 
     internal static uint ChecksumOf(RawRecord record) => Crc32C.Append(Crc32C.Compute(record.Key), record.Value);
 
-    /// <summary>
-    /// True if a record that an earlier run has sent is beyond its partition's end, or another record has its offset.
-    /// Retention and compaction cause neither.
-    /// </summary>
+    /// <summary>Checks a record that an earlier run has sent.</summary>
     internal async Task<bool> IsLostAsync(RedrivenRecord sent, CancellationToken ct)
     {
         if (
@@ -102,8 +102,7 @@ internal sealed class LetterSources(
                 Isolation.ReadUncommitted,
                 ct
             );
-            return sent.Offset >= end
-                || (found.TryGetValue(sent.Offset, out var record) && ChecksumOf(record) != sent.Checksum);
+            return sent.IsLost(end, found.TryGetValue(sent.Offset, out var record) ? ChecksumOf(record) : null);
         }
         catch (RaftLogException e) when (!e.IsRetriable)
         {
@@ -112,11 +111,11 @@ internal sealed class LetterSources(
         }
     }
 
-    /// <summary>The letter's topic must exist.</summary>
-    internal bool IsRecreated(DeadLetter letter) =>
+    /// <summary>A restore or a mirror changes the id, but keeps the records. The letter's topic must exist.</summary>
+    private bool HasOtherTopicId(DeadLetter letter) =>
         letter is { TopicId: { } id, Source: { } source } && id != topics[source.Topic].Id;
 
-    private bool NeedsOriginal(DeadLetter letter) => (!letter.HasCopy || letter.MayBeAborted) && !IsRecreated(letter);
+    private bool NeedsOriginal(DeadLetter letter) => HasOtherTopicId(letter) ? letter.HasTimestamp : !letter.HasCopy || letter.MayBeAborted;
 
     private string? Check(DeadLetter letter)
     {
@@ -126,8 +125,6 @@ internal sealed class LetterSources(
             return "The record's transaction was aborted.";
         if (!topics.TryGetValue(source.Topic, out var topic))
             return $"Topic {source.Topic} does not exist, or you are not authorized to describe it.";
-        if (IsRecreated(letter) && !(allowsRecreated && letter.HasCopy))
-            return $"Topic {source.Topic} was deleted and created again{(letter.HasCopy ? "; --recreated sends the copy to the new topic" : ", and the letter has no copy")}.";
         if (!trusted.Contains(source.Topic))
             return $"The group has no position in topic {source.Topic}; --topic {source.Topic} sends the letter anyway.";
         if (source.Partition >= topic.Partitions.Count)
@@ -188,6 +185,9 @@ internal sealed record ResolvedLetter(DeadLetter Letter, RawRecord Record, strin
 {
     /// <summary>Equal for records that replace each other. Null unless the source is known to be compacted.</summary>
     internal (TopicPartition? Source, string Key)? CompactionKey { get; init; }
+
+    /// <summary>True if the topic was created again, and lacks the original.</summary>
+    internal bool IsOfEarlierTopic { get; init; }
 
     /// <summary>The record's offset in its source partition, once it is acknowledged.</summary>
     internal long? SentAt { get; init; }
