@@ -1,5 +1,6 @@
 using RaftLog.Admin.Models;
 using RaftLog.Admin.Planning;
+using RaftLog.Cli.Groups;
 using RaftLog.Cli.Topics;
 
 namespace RaftLog.Cli.Backups;
@@ -92,6 +93,9 @@ internal sealed class RestoreTopic : RestoreVerb
         async Task RestoreAsync()
         {
             var offsets = await ReadOffsetsAsync();
+            var rewinds = planned is { KeepsOffsets: true }
+                ? await GroupRewinds.WatchAsync(run, partition => partition.Topic == name)
+                : null;
             var receipt = await WarnIfUnconfirmedAsync(run, name, offsets, SendAsync(request, planned is null));
             if (offsets is { HasCommits: true })
                 await offsets.CommitAsync(receipt.Contents?.Partitions ?? []);
@@ -100,6 +104,8 @@ internal sealed class RestoreTopic : RestoreVerb
                     $"Consumer groups have no offsets in {name}. Set them with 'raftlog group seek'."
                 );
             await api.WaitForRestoreAsync(name);
+            if (rewinds is not null)
+                await rewinds.ReportAsync(row, "restore");
             await new RestoredGroups(api, name, offsets).ConnectAsync(receipt.ShareGroups ?? []);
             await CheckAsync(api, name, [.. accepted, .. AcceptedAs(name, receipt, accepted)]);
         }

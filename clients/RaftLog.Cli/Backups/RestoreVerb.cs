@@ -1,4 +1,5 @@
 using RaftLog.Admin.Models;
+using RaftLog.Cli.Groups;
 
 namespace RaftLog.Cli.Backups;
 
@@ -19,26 +20,7 @@ internal abstract class RestoreVerb : Verb
     protected static void Describe(Invocation run, RestoreReceipt receipt, BackupDetail contents, Row row)
     {
         row.Add("partitions", BackupApi.TableOf(contents.Partitions));
-        if (receipt.Rewinds is [_, ..] rewinds)
-        {
-            row.Add(
-                "rewinds",
-                Cell.Table(
-                    rewinds.Select(static each => new Row
-                    {
-                        { "group", each.Group },
-                        { "topic", each.Topic },
-                        { "partition", each.Partition },
-                        { "from", each.From.Value },
-                        { "to", each.To.Value },
-                        { "reason", each.Reason },
-                    })
-                )
-            );
-            var groups = DisplayFormat.Count(rewinds.DistinctBy(static each => each.Group).Count(), "group");
-            run.Terminal.WriteLines($"Warning: the restore rewinds {groups}, so some records may be processed twice.");
-        }
-
+        GroupRewinds.Describe(run, row, receipt.Rewinds ?? [], "restore");
         if (receipt.KeptDefaults is { Count: > 0 } kept)
             run.Terminal.WriteLines(
                 $"The backup's cluster had other topic defaults. Topics that used them keep them as configs: {string.Join(", ", kept.Select(static each => $"{each.Key}={each.Value}"))}"

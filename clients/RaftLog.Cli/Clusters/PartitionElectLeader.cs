@@ -1,4 +1,7 @@
+using RaftLog.Cli.Groups;
 using RaftLog.Cli.Topics;
+using RaftLog.Client.Admin;
+using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.Cli.Clusters;
 
@@ -61,15 +64,24 @@ internal sealed class PartitionElectLeader : Verb
 
         async Task ElectAsync()
         {
+            var rewinds = isUnclean ? await GroupRewinds.WatchAsync(run, each => isAll || named.Contains(each)) : null;
             var results = await admin.ElectLeadersAsync(isAll ? null : named, isUnclean, run.Token);
-            Row[] rows = [.. results.Select(static result => RowOf(result.Key, result.Value))];
+            Row[] rows = [.. results.Select(RowOf)];
             row.Add("partitions", Cell.Table(rows));
+            foreach (var elected in results.Where(static result => result is { Problem: null, Loss: not null }))
+                run.Terminal.WriteLines($"Warning: {elected.Partition}: {elected.Loss}");
+            if (rewinds is not null && results.Exists(static result => result.Problem is null))
+            {
+                rewinds.MayLackGroups |= results.Exists(static each =>
+                    each.Partition.Topic == TopicNames.ConsumerOffsets
+                );
+                await rewinds.ReportAsync(row, "election");
+            }
+
             if (rows.Length == 0)
                 run.Terminal.WriteInfo("No partition needed an election.");
-            var failed = results
-                .Where(static result => result.Value is { Code: not ErrorCode.ElectionNotNeeded })
-                .ToList();
-            if (failed is not [(var first, { } problem), ..])
+            var failed = results.FindAll(static result => result.Problem is { Code: not ErrorCode.ElectionNotNeeded });
+            if (failed is not [(var first, { } problem, _), ..])
                 return;
             if (rows.Length > 1 && run.Output.IsHumanReadable)
                 run.Terminal.WriteLines(Table.Format(rows, isWide: true));
@@ -85,17 +97,17 @@ internal sealed class PartitionElectLeader : Verb
         }
     }
 
-    private static Row RowOf(TopicPartition name, Problem? problem) =>
+    private static Row RowOf(ElectionOutcome outcome) =>
         new()
         {
-            { "topic", name.Topic },
-            { "partition", name.Partition },
+            { "topic", outcome.Partition.Topic },
+            { "partition", outcome.Partition.Partition },
             {
                 "result",
-                problem is null ? "elected"
-                : problem.Code == ErrorCode.ElectionNotNeeded ? "not-needed"
+                outcome.Problem is null ? "elected"
+                : outcome.Problem.Code == ErrorCode.ElectionNotNeeded ? "not-needed"
                 : "failed"
             },
-            { "reason", problem?.Description, ColumnVisibility.Wide },
+            { "reason", outcome.Problem?.Description, ColumnVisibility.Wide },
         };
 }

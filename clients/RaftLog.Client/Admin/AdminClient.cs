@@ -400,7 +400,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     }
 
     /// <inheritdoc cref="PlacementAdmin.ElectAsync"/>
-    internal Task<Dictionary<TopicPartition, Problem?>> ElectLeadersAsync(
+    internal Task<List<ElectionOutcome>> ElectLeadersAsync(
         IEnumerable<TopicPartition>? partitions,
         bool isUnclean,
         CancellationToken ct

@@ -71,8 +71,8 @@ internal sealed class PlacementAdmin(AdminCalls calls)
             ct
         );
 
-    /// <summary>Returns each partition's error; null for a partition that has a new leader.</summary>
-    internal async Task<Dictionary<TopicPartition, Problem?>> ElectAsync(
+    /// <summary>Runs preferred or unclean elections.</summary>
+    internal async Task<List<ElectionOutcome>> ElectAsync(
         IEnumerable<TopicPartition>? partitions,
         bool isUnclean,
         CancellationToken ct
@@ -88,14 +88,16 @@ internal sealed class PlacementAdmin(AdminCalls calls)
                 ct
             )
             .ConfigureAwait(false);
-        return (
-            from topic in response.ReplicaElectionResults
+        return
+        [
+            .. from topic in response.ReplicaElectionResults
             from row in topic.PartitionResult
-            select (
+            select new ElectionOutcome(
                 new TopicPartition(topic.Topic, row.PartitionId),
-                AdminCalls.ProblemOf(row.ErrorCode, row.ErrorMessage)
-            )
-        ).ToDictionary();
+                AdminCalls.ProblemOf(row.ErrorCode, row.ErrorMessage),
+                isUnclean && row is { ErrorCode: ErrorCode.None, ErrorMessage: [_, ..] loss } ? loss : null
+            ),
+        ];
     }
 
     /// <param name="partitions">Null for all partitions that need an election.</param>

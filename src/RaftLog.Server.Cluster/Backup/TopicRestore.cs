@@ -99,7 +99,16 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             order.IsDryRun,
             (machine, restore) => RestoreDecisions.RestoreTopics(machine, cluster.Configs, restore, existing?.Id)
         );
-        return report with { Warnings = [.. report.Warnings, .. WarningsOf(order, points, isLive), .. ofReplacement] };
+        return report with
+        {
+            Warnings =
+            [
+                .. report.Warnings,
+                .. WarningsOf(order, points, isLive, isOwn),
+                .. WarnOfSchemas(order, metadata),
+                .. ofReplacement,
+            ],
+        };
     }
 
     /// <summary>On any broker, returns the share groups whose state a restored topic starts with.</summary>
@@ -119,7 +128,12 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
     private static List<string> ShareGroupsOf(IEnumerable<PartitionBackup?> partitions) =>
         [.. partitions.OfType<PartitionBackup>().SelectMany(ShareRewind.GroupsOf).Distinct()];
 
-    private static IEnumerable<string> WarningsOf(TopicRestoreOrder order, RestorePoint[] points, bool isLive)
+    private static IEnumerable<string> WarningsOf(
+        TopicRestoreOrder order,
+        RestorePoint[] points,
+        bool isLive,
+        bool isOwn
+    )
     {
         var mayLackRecords = order.BeforeMs is null ? !isLive : !points[0].IsUploaded;
         if (mayLackRecords && points.Min(static each => each.CompleteMs) is > 0 and var completeMs)
@@ -127,10 +141,21 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         var groups = ShareGroupsOf(points.Select(static each => each.Backup));
         if (groups.Count > 0 && (!isLive || order.BeforeMs is not null))
             yield return $"These share groups continue from their state in the backup: {string.Join(", ", groups)}. If one was deleted meanwhile, delete it again, because its state may hold back retention.";
+        if (groups.Count > 0 && !isOwn)
+            yield return $"The output and the dead letters of their finished records may be only in backup {order.From}. Restore those topics too, or rewind the groups with 'raftlog group seek'.";
     }
 
+    /// <summary>The records keep their schema ids, but a single topic is restored without its registry.</summary>
+    private IEnumerable<string> WarnOfSchemas(TopicRestoreOrder order, BackedUpMetadata metadata) =>
+        metadata.Image.TopicsByName.ContainsKey(TopicNames.Schemas) && !SharesBranches(order.From)
+            ?
+            [
+                $"Backup {order.From} has its own schema registry, which is not restored. Here, the schema ids in its records may be unknown or mean other schemas. If the topic uses schemas, restore that backup into a scratch cluster, and check or copy its ids with 'raftlog schema import'.",
+            ]
+            : [];
+
     /// <summary>
-    /// True if equal branch ids mean equal records here and in a backup. A rollback starts a new folder, but no branch.
+    /// True if equal branch ids mean equal records here and in a backup. A rollback's branch has no shared end.
     /// </summary>
     private bool SharesBranches(string backupId) =>
         cluster.Image.Backup is { } own
@@ -149,15 +174,15 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
 
         var ends = (await ReadLeadersAsync()).ToLookup(static each => each.Partition, static each => each.End);
         var dropped =
-            from index in Enumerable.Range(0, Math.Min(branches.Length, existing.Partitions.Length))
+            from index in Enumerable.Range(0, existing.Partitions.Length)
             let current = existing.BranchOf(index)
-            let position = branches[index].Replacing(current).Resolve(current.Id, long.MaxValue)
+            let position = branches.ElementAtOrDefault(index)?.Replacing(current).SharedEndWith(current.Id) ?? 0
             where ends[PartitionId.Of(existing.GroupOf(index))].DefaultIfEmpty(long.MaxValue).Max() > position
             select $"{existing.Name}-{index} at offset {position}";
         return dropped.ToList() is [_, ..] partitions
             ?
             [
-                $"The replacement drops the existing records starting in {string.Join(", ", partitions)}. Groups that have read further go back to there. If a processor wrote the dropped records, rewind its group with 'raftlog group seek'.",
+                $"The replacement drops the existing records starting in {string.Join(", ", partitions)}. Groups that have read further go back. If a processor wrote the dropped records, rewind its group with 'raftlog group seek'.",
             ]
             : [];
     }

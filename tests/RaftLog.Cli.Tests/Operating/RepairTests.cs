@@ -75,6 +75,7 @@ public class RepairTests
         await ExplainOutput.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "noMajority");
         var election = await OperatorScenario.ChangeAsync(scene, "partition elect-leader orders-0 --unclean --yes");
         Assert.Contains("elected", election.Out, StringComparison.Ordinal);
+        Assert.Contains("Records starting at offset 0 may be lost.", election.Error, StringComparison.Ordinal);
         await ReassignAsync(scene, scene.Payments, 4);
 
         var blocked = await ExplainOutput.UntilAsync(scene.Shell, $"partition {scene.Orders}/0", static seen =>

@@ -105,6 +105,55 @@ public class TopicRestoreTests
     }
 
     [Fact]
+    public async Task A_replacement_reports_the_records_of_a_partition_that_it_lacks()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        await scene.DoAsync("topic create payments -p 4");
+        await scene.DoAsync("produce payments --partition 3", "dropped\n");
+
+        var preview = await scene.DoAsync("topic restore orders --as payments --replace --dry-run");
+
+        Assert.Contains($"{scene.Payments}-3 at offset 0", preview.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_replacement_lists_the_groups_that_it_rewinds()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var before = TimeAfter(TimeSpan.Zero);
+        await scene.DoAsync("produce orders --partition 0", "dropped\n");
+        await scene.DoAsync("group seek billing -t orders --to end --yes");
+
+        var outcome = await scene.DoAsync($"topic restore orders --replace --before {before} --yes -o json");
+
+        var rewind = Assert.Single(outcome.Items.Single().GetProperty("rewinds").EnumerateArray());
+        Assert.Equal(
+            $"{scene.Billing} 3 2",
+            $"{rewind.GetProperty("group")} {rewind.GetProperty("from")} {rewind.GetProperty("to")}"
+        );
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_letters_of_a_replaced_topic_can_be_redriven(bool copies)
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders");
+        await scene.DoAsync($"group config set mailers errors.deadletterqueue.copy.record.enable={copies}");
+        await TakeAsync(live, scene, static job => job.RejectAsync());
+        await scene.DoAsync("consume dlq.mailers -n 6");
+        await scene.DoAsync("topic restore orders --replace --yes");
+
+        await scene.DoAsync("queue redrive mailers --yes");
+
+        Assert.Equal(FirstPartition + FirstPartition, (await scene.DoAsync("consume orders -p 0 --until end")).Out);
+    }
+
+    [Fact]
     public async Task An_interrupted_replacement_keeps_the_offsets()
     {
         var store = new TestObjectStore();

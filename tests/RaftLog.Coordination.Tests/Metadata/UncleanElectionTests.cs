@@ -259,13 +259,15 @@ public class UncleanElectionTests
     [Fact]
     public void Unknown_partitions_are_named_and_a_partition_named_twice_has_one_survivor()
     {
+        const string Loss =
+            "Records starting at offset 40 may be lost. Transactions that are open at that offset are aborted, with their earlier records.";
         var decision = _controller.Machine.DecideUncleanElection(
             [("u", 0), ("t", 5), ("t", 0), ("t", 0)],
             new([Log(5)], [])
         );
 
         Assert.Equal(
-            ["No such topic as u", "No such partition as t-5", null, null],
+            ["No such topic as u", "No such partition as t-5", Loss, Loss],
             decision.Result.Select(static r => r.Message)
         );
         Assert.Same(decision.Result[2].Survivor, decision.Result[3].Survivor);

@@ -27,7 +27,7 @@ public sealed class UncleanElectionTests
         await using var cluster = await WithRecordsAsync(5);
         await LoseAsync(cluster, 7, 8);
 
-        Assert.Equal((ErrorCode.None, null), await ElectAsync(cluster));
+        await ElectSuccessfullyAsync(cluster);
 
         Assert.Equal(5, await ProduceAsync(cluster, records: 2));
         Assert.True(cluster.Log.HasMessage("orders-0 has lost its majority and continues from broker 1's replica"));
@@ -96,7 +96,7 @@ public sealed class UncleanElectionTests
     {
         await using var cluster = await WithRecordsAsync(5);
         await LoseAsync(cluster, 7, 8);
-        Assert.Equal((ErrorCode.None, null), await ElectAsync(cluster));
+        await ElectSuccessfullyAsync(cluster);
         Assert.Equal(5, await ProduceAsync(cluster, records: 2));
 
         await cluster.StartAllAsync(7, 8);
@@ -113,7 +113,7 @@ public sealed class UncleanElectionTests
         var old = Copy(cluster.DiskOf(1));
         await cluster.StartAsync(1);
         await LoseAsync(cluster, 7, 8);
-        Assert.Equal((ErrorCode.None, null), await ElectAsync(cluster));
+        await ElectSuccessfullyAsync(cluster);
         Assert.Equal(5, await ProduceAsync(cluster, records: 2));
         await cluster.StartAllAsync(7, 8);
         await WholeAsync(cluster, records: 7);
@@ -131,7 +131,7 @@ public sealed class UncleanElectionTests
     {
         await using var cluster = await WithRecordsAsync(5);
         await LoseAsync(cluster, 7, 8);
-        Assert.Equal((ErrorCode.None, null), await ElectAsync(cluster));
+        await ElectSuccessfullyAsync(cluster);
         Assert.Equal(5, await ProduceAsync(cluster, records: 2));
         await cluster.KillAsync(1);
 
@@ -232,6 +232,13 @@ public sealed class UncleanElectionTests
         await TestCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b => brokers.All(id => b.Member.Metadata.Image.Brokers[id].IsFenced))
         );
+    }
+
+    private static async Task ElectSuccessfullyAsync(TestCluster cluster)
+    {
+        var (error, message) = await ElectAsync(cluster);
+        Assert.Equal(ErrorCode.None, error);
+        Assert.Matches(@"^Records starting at offset \d+ may be lost\.", message);
     }
 
     private static async Task<(ErrorCode Error, string? Message)> ElectAsync(TestCluster cluster)

@@ -48,7 +48,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
     {
         var group = topic.GroupOf(partition.Index);
         if (_chosen.TryGetValue(group, out var chosen))
-            return new(topic.Name, partition.Index, Survivor: chosen.Survivor);
+            return Elected(chosen.Survivor);
         var logs = _logs[group].ToList();
         if (logs.Exists(static log => log.IsLeader) || (!IsSupportedByAllBrokers && HasReportedLeader(partition)))
             return Reject(ErrorCode.ElectionNotNeeded, LeaderElection.NotNeeded);
@@ -93,10 +93,23 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         var branchId = NextBranchId(topic.BranchOf(partition.Index), survivor.Epoch);
         var branch = topic.Fork(partition.Index, branchId, best.LastTerm, best.End);
         _chosen.Add(group, (partition, survivor, best.LastIndex, branch));
-        return new(topic.Name, partition.Index, Survivor: survivor);
+        return Elected(survivor);
+
+        ElectionResult Elected(PartitionSurvivor elected) =>
+            new(topic.Name, partition.Index, Message: DescribeLoss(topic.Name, elected.End), Survivor: elected);
 
         ElectionResult Reject(ErrorCode error, string message) => new(topic.Name, partition.Index, error, message);
     }
+
+    private static string DescribeLoss(string topic, Offset end) =>
+        $"Records starting at offset {end} may be lost. "
+        + topic switch
+        {
+            TopicNames.ConsumerOffsets =>
+                "A group whose first commits are among them follows auto.offset.reset, and can skip records.",
+            TopicNames.TransactionState => "Its transactional producers must restart.",
+            _ => "Transactions that are open at that offset are aborted, with their earlier records.",
+        };
 
     /// <summary>Derives an id, because decisions are deterministic. A branch has one election per epoch.</summary>
     private static Guid NextBranchId(Branch parent, Term epoch) =>
