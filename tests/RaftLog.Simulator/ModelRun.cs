@@ -39,6 +39,9 @@ internal sealed record ModelRun(string Command, Func<ulong, TextWriter?, Outcome
                 "stale coordinator",
                 "offset moved",
                 "member removed",
+                "transaction fenced",
+                "queue without state",
+                "redrive reset",
             ]
         );
 

@@ -5,6 +5,7 @@ using RaftLog.PeerProtocol;
 using RaftLog.Raft;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Shares.Delivery;
 using RaftLog.Replication.Tiering;
 using RaftLog.Server.Cluster.Backup;
 using RaftLog.Server.Cluster.Partitions;
@@ -138,6 +139,8 @@ internal sealed class ModelBroker : IBackupPeers, IRandom, IDisposable
     }
 
     internal Partition? Find(RaftGroupId group) => _host.TryGet(group, out var partition) ? partition : null;
+
+    internal void ServeShareGroups(IShareHost shares) => Run(() => _host.ServeShareGroups(shares));
 
     internal void Run(Action action) => _process.Run(action);
 

@@ -10,13 +10,16 @@ namespace RaftLog.Simulator.Branches;
 /// </summary>
 internal sealed partial class BranchModel
 {
-    private const int Steps = 80;
+    private const int Steps = 100;
     private const int IncidentsMin = 2;
     private const int DrainStepsMax = 100;
 
     private readonly DeterministicRandom _random;
     private readonly ModelSite _site;
     private readonly ModelProcessor[] _processors;
+
+    // The groups whose offsets only a branch may move back.
+    private readonly ModelConsumer[] _consumers;
     private readonly ModelRegistry _registry;
     private readonly bool _trims;
 
@@ -28,7 +31,14 @@ internal sealed partial class BranchModel
     {
         _random = new DeterministicRandom(seed);
         _site = new ModelSite(loop, _random.Fork());
-        _processors = [new(_site, "plain", isTransactional: false), new(_site, "exactly-once", isTransactional: true)];
+        PlainProcessor[] groups = [new(_site, "plain"), new TransactionalProcessor(_site, "exactly-once")];
+        _consumers = Array.ConvertAll(groups, static each => each.Consumer);
+        _processors =
+        [
+            .. groups,
+            new ModelQueue(_site, "dlq.queue", rejects: _random.Chance(0.5)),
+            new ModelRedrive(_site, "mailers.redrive"),
+        ];
         (_registry, _trims) = (new ModelRegistry(_site), _random.Chance(0.5));
     }
 
@@ -53,10 +63,10 @@ internal sealed partial class BranchModel
         (int Weight, Action Step)[] kinds =
         [
             (14, Produce),
-            (30, () => Process(Pick(_processors))),
+            (50, () => Process(Pick(_processors))),
             (8, () => _site.Loop.Pass(TimeSpan.FromSeconds(_random.Next(50)), slack: TimeSpan.Zero)),
             (Sometimes(5), _registry.Register),
-            (Sometimes(2), () => Pick(_processors).Consumer.Stop()),
+            (Sometimes(2), () => Pick(_processors).Stop()),
             (Sometimes(2), _site.BackUp),
             (Sometimes(4), _site.FailOver),
             (Sometimes(3), () => _site.CatchUp(confirms: _random.Chance(0.7))),
@@ -101,10 +111,10 @@ internal sealed partial class BranchModel
     private void CreateInput()
     {
         Step("create input");
-        Array.ForEach(_processors, static each => each.FinishTransaction());
+        Array.ForEach(_processors, static each => each.Finish());
         _site.CreateTopic(ModelSite.Input, partitions: Pick([1, 2]));
         _site.ForgetOldMetadata();
-        Array.ForEach(_processors, static each => each.Consumer.StartAtZero());
+        Array.ForEach(_processors, static each => each.StartAtZero());
         _copies.Clear();
         Produce();
         _site.BackUp();
@@ -136,7 +146,7 @@ internal sealed partial class BranchModel
         _site.ForgetOldMetadata();
         foreach (var (partition, log) in _site.Logs(ModelSite.Input).Index())
         {
-            var before = new Offset(_processors.Min(each => each.Consumer.FetchOffset(partition) ?? 0));
+            var before = new Offset(_processors.Min(each => each.PositionIn(partition)));
             Step("trim", $"{partition} before {before}");
 
             // A restore reports the trimmed input whose output it lacks.
@@ -151,7 +161,7 @@ internal sealed partial class BranchModel
     /// <summary>Lets the coordinator learn everything, and move every offset.</summary>
     private void Settle()
     {
-        Array.ForEach(_processors, static each => each.FinishTransaction());
+        Array.ForEach(_processors, static each => each.Finish());
         _site.CatchUp();
     }
 
@@ -159,11 +169,11 @@ internal sealed partial class BranchModel
     {
         Settle();
         _site.ForgetOldMetadata();
-        foreach (var consumer in _processors.Select(static each => each.Consumer))
+        foreach (var consumer in _consumers)
         {
             foreach (var (partition, _) in _site.Logs(ModelSite.Input).Index())
             {
-                var (key, offset) = ((consumer.Group, partition), consumer.FetchOffset(partition) ?? -1);
+                var (key, offset) = ((consumer.Group, partition), consumer.FetchOffset(partition)?.Offset ?? -1);
                 if (_offsets.TryGetValue(key, out var lowest) && offset < lowest)
                     throw new ViolationException("NoNeedlessRepeats", $"{key} has gone back from {lowest} to {offset}");
                 _offsets[key] = offset;
@@ -186,8 +196,8 @@ internal sealed partial class BranchModel
                     throw new ViolationException("OperationsEnd", $"{processor.Name} does not reach the end");
             } while (!processor.Step(int.MaxValue, commits: true));
 
-            processor.FinishTransaction();
-            if (tokens.Find(each => !processor.Consumer.Received.Contains(each.Token)) is { } skipped)
+            processor.Finish();
+            if (tokens.Find(each => !processor.Received.Contains(each.Token)) is { } skipped)
                 throw new ViolationException(
                     "NoRecordIsSkipped",
                     $"{processor.Name} has skipped offset {skipped.Offset}"

@@ -1,3 +1,4 @@
+using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -14,9 +15,6 @@ internal sealed class ModelConsumer(ModelSite site, string group)
     private (string Id, int Generation)? _member;
 
     internal string Group => group;
-
-    /// <summary>The tokens that any run of this consumer has received, in any cluster.</summary>
-    internal HashSet<int> Received { get; } = [];
 
     private Dictionary<int, long> Positions { get; } = [];
 
@@ -36,7 +34,7 @@ internal sealed class ModelConsumer(ModelSite site, string group)
                     return null;
                 }
 
-                position = committed;
+                position = committed.Offset;
             }
 
             if (position < log.Start || position > log.StableEnd)
@@ -46,14 +44,16 @@ internal sealed class ModelConsumer(ModelSite site, string group)
             polled.AddRange(records);
         }
 
-        Received.UnionWith(polled.Select(static each => each.Token));
         site.Note($"{group} is at {string.Join(", ", Positions)}");
         return polled;
     }
 
     /// <summary>Returns false if the coordinator rejects the member, which then stops.</summary>
-    /// <param name="producerId">The producer whose transaction commits the offsets.</param>
-    internal bool TryCommit(long? producerId = null)
+    /// <param name="producer">The producer whose transaction commits the offsets.</param>
+    internal bool TryCommit(ProducerIdentity? producer = null) =>
+        TryCommit(Positions.ToDictionary(static each => each.Key, static each => (each.Value, "")), producer);
+
+    internal bool TryCommit(Dictionary<int, (long Offset, string Metadata)> offsets, ProducerIdentity? producer = null)
     {
         // The request handler finds the topic's id in the metadata of the coordinator's broker.
         if (!site.Coordinator.Image.TryGetTopic(ModelSite.Input, out var topic))
@@ -65,14 +65,14 @@ internal sealed class ModelConsumer(ModelSite site, string group)
             GenerationIdOrMemberEpoch = _member?.Generation ?? -1,
             Topics = [new() { Name = topic.Name, TopicId = topic.Id }],
         };
-        foreach (var (partition, position) in Positions.Where(each => each.Key < topic.Partitions.Length))
-            request.Topics[0].Partitions.Add(new() { PartitionIndex = partition, CommittedOffset = position });
+        foreach (var (partition, (offset, metadata)) in offsets.Where(each => each.Key < topic.Partitions.Length))
+            request.Topics[0].Partitions.Add(new() { PartitionIndex = partition, CommittedOffset = offset, CommittedMetadata = metadata });
         var response = site.Coordinator.Call<OffsetCommitResponse>(
             (machine, caller, now) =>
-                producerId is null
+                producer is null
                     ? machine.DecideOffsetCommit(caller, request, now)
                     : machine.DecideTransactionalCommit(caller, request, now),
-            producerId
+            producer
         );
         if (response.Topics[0].Partitions.TrueForAll(static each => each.ErrorCode == ErrorCode.None))
             return true;
@@ -81,7 +81,7 @@ internal sealed class ModelConsumer(ModelSite site, string group)
     }
 
     /// <summary>Returns -1 if the group has no offset, and null if the request must be repeated.</summary>
-    internal long? FetchOffset(int partition)
+    internal (long Offset, string? Metadata)? FetchOffset(int partition)
     {
         var request = new OffsetFetchRequest.Group
         {
@@ -91,17 +91,22 @@ internal sealed class ModelConsumer(ModelSite site, string group)
         var response = site.Coordinator.Call<OffsetFetchResponse.Group>(
             (machine, caller, _) => machine.DecideOffsetFetch(caller, request, requireStable: true)
         );
-        return response.Topics is [{ Partitions: [{ ErrorCode: ErrorCode.None } row] }] ? row.CommittedOffset : null;
+        return response.Topics is [{ Partitions: [{ ErrorCode: ErrorCode.None } row] }] ? (row.CommittedOffset, row.Metadata) : null;
     }
 
     /// <summary>Gives the group its first offsets in a new topic, so that it must receive all its records.</summary>
     internal void StartAtZero()
     {
-        Stop();
-        Join();
+        Rejoin();
         foreach (var (partition, _) in site.Logs(ModelSite.Input).Index())
             Positions[partition] = 0;
         Invariant.Check(TryCommit());
+    }
+
+    internal void Rejoin()
+    {
+        Stop();
+        Join();
     }
 
     /// <summary>Ends the process without leaving the group.</summary>

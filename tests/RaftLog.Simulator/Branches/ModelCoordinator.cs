@@ -2,7 +2,9 @@ using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Transactions;
 using RaftLog.Records;
+using RaftLog.Replication.Writing;
 using RaftLog.Simulator.Backups;
 
 namespace RaftLog.Simulator.Branches;
@@ -78,11 +80,11 @@ internal sealed class ModelCoordinator : IGroupObserver
     }
 
     /// <summary>Sends a request, and lets time pass until it has a response. A transaction has a producer.</summary>
-    internal T Call<T>(Func<GroupMachine, GroupCaller, DecisionTime, GroupDecision> decide, long? producerId = null)
+    internal T Call<T>(Func<GroupMachine, GroupCaller, DecisionTime, GroupDecision> decide, ProducerIdentity? producer = null)
     {
         var request = new Request();
         FireTimers();
-        Execute(decide(_machine, new(request, Version: 3, "model", "/127.0.0.1"), Now), producerId);
+        Execute(decide(_machine, new(request, Version: 3, "model", "/127.0.0.1"), Now), producer);
         while (request.Response is null)
         {
             _loop.Pass(TimeSpan.FromSeconds(1), slack: TimeSpan.Zero);
@@ -92,9 +94,9 @@ internal sealed class ModelCoordinator : IGroupObserver
         return (T)request.Response;
     }
 
-    internal void EndTransaction(TransactionMarker marker)
+    internal void EndTransaction(TransactionMarker marker, MarkerKind kind)
     {
-        _log.AppendMarker(marker);
+        _log.AppendMarker(marker, kind);
         _machine.ReplayTransactionEnd(marker.ProducerId, marker.Type == ControlRecordType.Commit);
     }
 
@@ -104,13 +106,13 @@ internal sealed class ModelCoordinator : IGroupObserver
             Execute(_machine.DecideNextTimer(Now));
     }
 
-    private void Execute(GroupDecision decision, long? producerId = null)
+    private void Execute(GroupDecision decision, ProducerIdentity? producer = null)
     {
-        var options = producerId is { } id
+        var options = producer is var (id, epoch)
             ? new RecordBatchOptions
             {
                 ProducerId = id,
-                ProducerEpoch = 0,
+                ProducerEpoch = epoch,
                 BaseSequence = -1,
                 IsTransactional = true,
             }
@@ -120,7 +122,7 @@ internal sealed class ModelCoordinator : IGroupObserver
         foreach (var record in decision.Records.OfType<OffsetRecord>())
             _loop.Note($"{record.GroupId} stores {record.Committed?.Position} on {record.Committed?.Branch}");
         foreach (var record in decision.Records)
-            Replay(record, producerId);
+            Replay(record, producer?.Id);
         foreach (var (handle, response) in decision.Responses)
             ((Request)handle).Response = response;
     }

@@ -58,9 +58,9 @@ internal sealed class ModelLog(ModelCluster cluster, Partition partition) : IPro
 
     internal void Append(IReadOnlyList<(byte[] Key, byte[]? Value)> records) => Invariant.Check(TryAppend(records));
 
-    internal void AppendMarker(TransactionMarker marker) =>
+    internal void AppendMarker(TransactionMarker marker, MarkerKind kind) =>
         Invariant.Check(
-            Await(() => partition.AppendMarker(marker, MarkerKind.KeepsEpoch, this, 0)).Status == ProduceStatus.Ok
+            Await(() => partition.AppendMarker(marker, kind, this, 0)).Status == ProduceStatus.Ok
         );
 
     /// <summary>Reads every record and marker, as a coordinator does.</summary>
@@ -69,7 +69,7 @@ internal sealed class ModelLog(ModelCluster cluster, Partition partition) : IPro
     /// <summary>Reads as a Kafka consumer with <c>read_committed</c> does.</summary>
     internal List<LoggedRecord> ReadCommitted(long from) => Read(from, onlyCommitted: true);
 
-    private static List<LoggedRecord> Parse(ReadOnlySpan<byte> batch)
+    internal static List<LoggedRecord> Parse(ReadOnlySpan<byte> batch)
     {
         using var reader = new RecordBatchReader(batch, batch.Length);
         var header = reader.Header;

@@ -1,105 +1,76 @@
-using RaftLog.Records;
-
 namespace RaftLog.Simulator.Branches;
 
-/// <summary>
-/// Writes an output record for each input record, and then commits. A transactional processor takes one step per call,
-/// so that an incident can fall between its records and each of its markers.
-/// </summary>
-internal sealed class ModelProcessor(ModelSite site, string name, bool isTransactional)
+/// <summary>A group that writes one output record for each input record. Its memory outlives the clusters.</summary>
+internal abstract class ModelProcessor(ModelSite site, string name)
 {
     private readonly Dictionary<int, int> _inputOf = [];
-    private readonly HashSet<int> _aborted = [];
-    private readonly Queue<Action> _markers = new();
-    private (long Id, int Sequence)? _producer;
-
-    internal ModelConsumer Consumer { get; } = new(site, name);
 
     /// <summary>The name of the group, and of its output topic.</summary>
     internal string Name => name;
 
+    /// <summary>The inputs that any run of this group has received, in any cluster.</summary>
+    internal HashSet<int> Received { get; } = [];
+
     /// <summary>The inputs whose output an incident may have lost, as its report says.</summary>
     internal HashSet<int> Excused { get; } = [];
 
-    private ModelLog Output => site.Logs(name)[0];
+    protected ModelSite Site => site;
 
-    /// <summary>Returns true if the processor is at the end of its input, and has committed that.</summary>
+    protected ModelLog Output => site.Logs(name)[0];
+
+    /// <summary>The outputs that no consumer may get.</summary>
+    protected HashSet<int> Aborted { get; } = [];
+
+    /// <summary>Returns true if the group is at the end of its input, and has committed that.</summary>
     /// <param name="recordsMax">The most input records to process.</param>
-    /// <param name="commits">False to leave the input uncommitted, or to abort the transaction.</param>
-    internal bool Step(int recordsMax, bool commits)
-    {
-        if (_markers.TryDequeue(out var writeMarker))
-        {
-            writeMarker();
-            return false;
-        }
+    /// <param name="commits">False to leave the input unfinished.</param>
+    internal abstract bool Step(int recordsMax, bool commits);
 
-        if (Consumer.Poll(recordsMax) is not { } input)
-            return false;
-        var output = input.ConvertAll(each => site.NewToken());
-        foreach (var (token, record) in output.Zip(input))
-            _inputOf[token] = record.Token;
-        if (isTransactional)
-            return Transact(output, commits) && input.Count == 0;
-        if (output.Count > 0)
-            Output.Append(ModelSite.RecordsOf(output));
-        return commits && Consumer.TryCommit() && input.Count == 0;
-    }
+    /// <summary>Gives the group its first positions in a new topic, so that it must receive all its records.</summary>
+    internal abstract void StartAtZero();
 
-    internal void FinishTransaction()
-    {
-        while (_markers.TryDequeue(out var writeMarker))
-            writeMarker();
-    }
+    /// <summary>Returns the offset below which the group has finished its input.</summary>
+    internal abstract long PositionIn(int partition);
 
-    /// <summary>The transaction coordinator is lost with its cluster.</summary>
-    internal void LoseCluster()
-    {
-        _markers.Clear();
-        _producer = null;
-    }
+    /// <summary>Takes the steps that an earlier <see cref="Step"/> has left.</summary>
+    internal virtual void Finish() { }
+
+    /// <summary>Ends the process without leaving the group.</summary>
+    internal virtual void Stop() { }
+
+    internal virtual void LoseCluster() { }
+
+    /// <summary>Notes an unclean election of the output.</summary>
+    internal virtual void LoseOutput() => Excused.UnionWith(Received);
 
     /// <summary>Returns the inputs whose output a consumer gets.</summary>
     internal HashSet<int> ReadFinished()
     {
         var tokens = Output.ReadCommitted(Output.Start).ConvertAll(static each => each.Token);
-        return tokens.Exists(_aborted.Contains)
+        return tokens.Exists(Aborted.Contains)
             ? throw new ViolationException(
                 "MeaningsStay",
-                $"{name} shows the aborted token {tokens.Find(_aborted.Contains)}"
+                $"{name} shows the aborted token {tokens.Find(Aborted.Contains)}"
             )
             : [.. tokens.Select(token => _inputOf[token])];
     }
 
-    private bool Transact(List<int> output, bool commits)
+    /// <summary>Returns the tokens of the output.</summary>
+    protected List<int> Process(List<LoggedRecord> input)
     {
-        var (id, sequence) = _producer ?? (site.NewToken(), 0);
-        var options = new RecordBatchOptions
+        var output = input.ConvertAll(_ => site.NewToken());
+        foreach (var (token, record) in output.Zip(input))
         {
-            ProducerId = id,
-            ProducerEpoch = 0,
-            BaseSequence = sequence,
-            IsTransactional = true,
-        };
-        var isWritten = output.Count == 0 || Output.TryAppend(ModelSite.RecordsOf(output), options);
-        _producer = isWritten ? (id, sequence + output.Count) : null;
-        commits &= isWritten && Consumer.TryCommit(id);
-        if (!commits)
-        {
-            _aborted.UnionWith(output);
-            Consumer.Stop();
+            _inputOf[token] = record.Token;
+            Received.Add(record.Token);
         }
 
-        // The partition tells a repeated marker by its time.
-        var marker = new TransactionMarker(
-            commits ? ControlRecordType.Commit : ControlRecordType.Abort,
-            id,
-            0,
-            0,
-            site.NewToken()
-        );
-        _markers.Enqueue(() => site.Coordinator.EndTransaction(marker));
-        _markers.Enqueue(() => Output.AppendMarker(marker));
-        return commits;
+        return output;
+    }
+
+    protected void Write(List<int> output)
+    {
+        if (output.Count > 0)
+            Output.Append(ModelSite.RecordsOf(output));
     }
 }

@@ -40,6 +40,8 @@ internal sealed class ModelSite
     /// <summary>Loads a coordinator if none is loaded. It has current metadata, which is not confirmed.</summary>
     internal ModelCoordinator Coordinator => _coordinator ??= Load(Cluster.Image);
 
+    internal ModelLog Offsets => Logs(TopicNames.ConsumerOffsets)[0];
+
     internal bool HasInput => Cluster.Image.TopicsByName.ContainsKey(Input);
 
     internal static List<(byte[] Key, byte[]? Value)> RecordsOf(IEnumerable<int> tokens) =>
@@ -128,5 +130,5 @@ internal sealed class ModelSite
         CatchUp();
     }
 
-    private ModelCoordinator Load(MetadataImage image) => new(Cluster, Logs(TopicNames.ConsumerOffsets)[0], image);
+    private ModelCoordinator Load(MetadataImage image) => new(Cluster, Offsets, image);
 }
