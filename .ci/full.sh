@@ -53,6 +53,7 @@ part_interop() {
   tools=schema-clients run "schema registry" /usr/bin/python3 tests/interop/schemaregistry/run.py "$broker"
   tools=kafka-python run "all clients with SASL and ACLs" bash tests/interop/secure.sh "$broker" "${RAFTLOG_KAFKA:-}"
   run "reassignments with Kafka's tools" bash tests/interop/cluster.sh "$broker"
+  run "groups after restores and unclean elections" bash tests/interop/branches.sh "$broker" "$cli"
   run "Kafka Streams, exactly once" bash tests/interop/streams.sh "$broker"
   run "raftlog against Apache Kafka" bash tests/interop/command-kafka.sh "$cli"
   run "moving from Apache Kafka" bash tests/interop/moving.sh "$broker" "$cli"
