@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Collections.Immutable;
 
 namespace RaftLog.Coordination.Metadata;
@@ -25,6 +26,9 @@ public sealed record Branch(Guid Id, long Start, ImmutableArray<BranchPoint> Poi
     /// first record instead of following <c>auto.offset.reset</c>.
     /// </summary>
     public bool SucceedsAll => UnknownSharedEnd == 0;
+
+    /// <summary>A number that stands for the id. The sum over some partitions changes when one of them branches.</summary>
+    public long Checksum => BinaryPrimitives.ReadInt64LittleEndian(Id.ToByteArray());
 
     /// <summary>Returns the branch of a partition that was neither restored nor elected uncleanly.</summary>
     public static Branch First(Guid topicId) => new(topicId, 0, [], long.MaxValue);

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
@@ -57,7 +56,12 @@ internal static class TransactionRules
                 : NoSpareId;
     }
 
-    internal static TransactionStep Join(StoredTransaction stored, JoinTransaction request, MetadataImage image, long nowMs)
+    internal static TransactionStep Join(
+        StoredTransaction stored,
+        JoinTransaction request,
+        MetadataImage image,
+        long nowMs
+    )
     {
         if (!stored.IsOwnedBy(request.Producer))
             return RejectNonOwner(stored, request.Producer);
@@ -194,7 +198,7 @@ internal static class TransactionRules
         foreach (var (name, index) in partitions)
         {
             if (image.TryGetTopic(name, out var topic) && topic.Branches.TryGetValue(index, out var branch))
-                checksum = unchecked(checksum + BinaryPrimitives.ReadInt64LittleEndian(branch.Id.ToByteArray()));
+                checksum = unchecked(checksum + branch.Checksum);
         }
 
         return checksum;

@@ -112,6 +112,22 @@ public sealed class OffsetBranchTests
         Assert.Equal([KeyValuePair.Create(TestTopics.IdOf("t", life: 1), 0)], view.Topics);
     }
 
+    [Fact]
+    public void Only_a_share_group_that_subscribed_before_an_election_starts_a_partition_without_state_at_zero()
+    {
+        _bench.Ask(caller => _bench.Machine.Shares.DecideReset(caller, "earlier", [Before.TopicsByName["t"]]));
+
+        Learn(Elected);
+        _bench.Ask(caller => _bench.Machine.Shares.DecideReset(caller, "later", [Elected.TopicsByName["t"]]));
+        _bench.Failover();
+        Learn(Elected);
+
+        Assert.Equal((0, 1), (InitialCountOf("earlier"), InitialCountOf("later")));
+
+        int InitialCountOf(string group) =>
+            _bench.Ask(caller => _bench.Machine.Shares.DecideView(caller, group)).Is<ShareGroupView>().Topics[First.Id];
+    }
+
     private static MetadataImage Restored(int partitions)
     {
         var id = TestTopics.IdOf("t", life: 1);

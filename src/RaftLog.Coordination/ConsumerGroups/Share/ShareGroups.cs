@@ -55,11 +55,11 @@ public sealed class ShareGroups
                 [
                     .. _context
                         .Groups.Values.OfType<ShareGroup>()
-                        .SelectMany(LiveTopicsOf, static (group, topic) => new ShareSubscriptions.Row
+                        .SelectMany(LiveTopicsOf, (group, topic) => new ShareSubscriptions.Row
                             {
                                 GroupId = group.Id,
                                 TopicId = topic.TopicId,
-                                InitialCount = topic.Partitions.Count,
+                                InitialCount = InitialCountOf(topic),
                             }),
                 ],
             });
@@ -139,6 +139,7 @@ public sealed class ShareGroups
                     TopicId = topic.Id,
                     TopicName = topic.Name,
                     Partitions = [.. Enumerable.Range(0, isInitial ? topic.Partitions.Length : 0)],
+                    BranchChecksum = BranchChecksumOf(topic),
                 }
             );
         }
@@ -155,8 +156,7 @@ public sealed class ShareGroups
             {
                 Epoch = group.Metadata.Epoch,
                 HasMembers = !group.IsEmpty,
-                Topics = LiveTopicsOf(group)
-                    .ToImmutableDictionary(static topic => topic.TopicId, static topic => topic.Partitions.Count),
+                Topics = LiveTopicsOf(group).ToImmutableDictionary(static topic => topic.TopicId, InitialCountOf),
             },
         };
 
@@ -196,6 +196,15 @@ public sealed class ShareGroups
 
     private static bool Succeeds(TopicImage topic, StoredTopic stored) =>
         topic.Name == stored.TopicName && topic.BranchOf(0).SucceedsAll;
+
+    private static long BranchChecksumOf(TopicImage topic) =>
+        topic.Branches.Values.Aggregate(0L, static (sum, branch) => unchecked(sum + branch.Checksum));
+
+    /// <summary>A later branch may have lost the delivery state, so all partitions then count as added.</summary>
+    private int InitialCountOf(StoredTopic stored) =>
+        _context.Topics.TryGet(stored.TopicId, out var topic) && BranchChecksumOf(topic) != stored.BranchChecksum
+            ? 0
+            : stored.Partitions.Count;
 
     private StoredTopic? SuccessorOf(StoredTopic stored) =>
         _context.DeletedTopics.Contains(stored.TopicId)

@@ -29,6 +29,10 @@ public sealed partial class ShareGroupStatePartitionMetadataValue
         public partial string TopicName { get; set; }
 
         public partial List<int> Partitions { get; set; }
+
+        /// <summary>RaftLog's extension: identifies the partitions' branches when the group subscribed.</summary>
+        [Field("0+", Tag = FieldAttribute.FirstExtensionTag, Ignorable = true)]
+        public partial long BranchChecksum { get; set; }
     }
 
     public sealed partial class TopicInfo
