@@ -35,7 +35,11 @@ public static class ClusterDecisions
     internal static bool HasLostMetadata(MetadataImage image) => image.NextProducerId >= RecoveredProducerIdMin;
 
     /// <summary>Returns the bootstrap records of a new cluster; none if it is already bootstrapped.</summary>
-    public static Decision<MetadataResult> Form(MetadataImage image, ImmutableSortedSet<int> voters, int formatLevelMax)
+    internal static Decision<MetadataResult> Form(
+        MetadataImage image,
+        ImmutableSortedSet<int> voters,
+        int formatLevelMax
+    )
     {
         if (image.FormatLevel > 0)
             return new([], MetadataResult.Done);
@@ -72,7 +76,7 @@ public static class ClusterDecisions
         return new(voters.IsEmpty ? records : records.Add(new MetadataVotersRecord(voters)), MetadataResult.Done);
     }
 
-    public static Decision<MetadataResult> Register(MetadataImage image, BrokerImage broker)
+    internal static Decision<MetadataResult> Register(MetadataImage image, BrokerImage broker)
     {
         if (broker.Id.IsNone || broker.NodeUuid == Guid.Empty)
         {
@@ -109,7 +113,7 @@ public static class ClusterDecisions
         return new([new RegisterBrokerRecord(broker), .. readmission], MetadataResult.Done);
     }
 
-    public static Decision<MetadataResult> Fence(MetadataImage image, NodeId node, bool fenced)
+    internal static Decision<MetadataResult> Fence(MetadataImage image, NodeId node, bool fenced)
     {
         if (!image.TryGetBroker(node, out var broker))
             return NotRegistered(node);
@@ -118,7 +122,7 @@ public static class ClusterDecisions
             : new([new FenceBrokerRecord(node, fenced)], MetadataResult.Done);
     }
 
-    public static Decision<MetadataResult> Unregister(MetadataImage image, NodeId node) =>
+    internal static Decision<MetadataResult> Unregister(MetadataImage image, NodeId node) =>
         image.TryGetBroker(node, out _)
             ? new(
                 [new UnregisterBrokerRecord(node), .. MetadataVoting.KeepAutoJoinDisabled(image, node)],
@@ -126,7 +130,7 @@ public static class ClusterDecisions
             )
             : NotRegistered(node);
 
-    public static Decision<MetadataResult> ConfirmDeletions(
+    internal static Decision<MetadataResult> ConfirmDeletions(
         MetadataImage image,
         NodeId node,
         ImmutableArray<Guid> topicIds
@@ -145,7 +149,7 @@ public static class ClusterDecisions
     /// Each cluster counts from a random id. A producer that moves here from another cluster, such as a mirror's
     /// source, keeps its id. If a local producer had the same id, their batches would count as each other's duplicates.
     /// </summary>
-    public static Decision<ProducerIdBlock> AllocateProducerIds(MetadataImage image, NodeId node, ulong random)
+    internal static Decision<ProducerIdBlock> AllocateProducerIds(MetadataImage image, NodeId node, ulong random)
     {
         if (!image.TryGetBroker(node, out _))
             return new([], new(ErrorCode.BrokerIdNotRegistered, -1, 0));
@@ -161,7 +165,7 @@ public static class ClusterDecisions
         );
     }
 
-    public static Decision<ImmutableArray<FeatureUpdateResult>> UpdateFeatures(
+    internal static Decision<ImmutableArray<FeatureUpdateResult>> UpdateFeatures(
         MetadataImage image,
         ImmutableArray<FeatureUpdate> updates,
         bool validateOnly
@@ -185,7 +189,7 @@ public static class ClusterDecisions
         return new([.. RaiseFormatLevel(image, formatLevel.Level), .. records], results);
     }
 
-    public static ImmutableArray<MetadataRecord> RaiseFormatLevel(MetadataImage image, int level) =>
+    internal static ImmutableArray<MetadataRecord> RaiseFormatLevel(MetadataImage image, int level) =>
         level > image.FormatLevel ? [new FormatLevelRecord(level)] : [];
 
     private static FeatureUpdateResult CheckFormatLevel(MetadataImage image, FeatureUpdate update) =>
