@@ -59,5 +59,4 @@ internal sealed class FrameLoop(PipeReader input, PeerFrameReceiver frames, Live
             frames.Abandon();
         }
     }
-
 }

@@ -158,7 +158,8 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
             BitConverter.ToInt64(cluster.NewTopicId().ToByteArray()) & NonceMask
         );
         var items = await Concurrently.SelectAsync(survey.Partitions, async point =>
-            (cluster.Image.FormatLevel < ClusterFeatures.BranchLevel ? point.Backup?.AtLevel8() : point.Backup) is { } source
+            (cluster.Image.FormatLevel < ClusterFeatures.BranchLevel ? point.Backup?.AtLevel8() : point.Backup)
+                is { } source
                 ? RestorePlan.Item.Of(point, await source.CopyToAsync(ownId, topics[point.Topic.Id].Id, nowMs, nonce))
                 : null
         );

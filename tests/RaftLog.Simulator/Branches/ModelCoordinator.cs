@@ -80,7 +80,10 @@ internal sealed class ModelCoordinator : IGroupObserver
     }
 
     /// <summary>Sends a request, and lets time pass until it has a response. A transaction has a producer.</summary>
-    internal T Call<T>(Func<GroupMachine, GroupCaller, DecisionTime, GroupDecision> decide, ProducerIdentity? producer = null)
+    internal T Call<T>(
+        Func<GroupMachine, GroupCaller, DecisionTime, GroupDecision> decide,
+        ProducerIdentity? producer = null
+    )
     {
         var request = new Request();
         FireTimers();

@@ -27,7 +27,10 @@ internal sealed class ModelRedrive(ModelSite site, string name) : PlainProcessor
             finished.Add(0, log.Start);
 
             // A run with a selection leaves gaps, which the metadata must list.
-            var letters = log.ReadCommitted(log.Start).Where(each => !finished.Contains(each.Offset)).TakeLast(recordsMax).ToList();
+            var letters = log.ReadCommitted(log.Start)
+                .Where(each => !finished.Contains(each.Offset))
+                .TakeLast(recordsMax)
+                .ToList();
             Send(letters, finished);
             (progress[partition], isIdle) = (finished.ToCommit(), isIdle && letters.Count == 0);
         }
@@ -48,5 +51,8 @@ internal sealed class ModelRedrive(ModelSite site, string name) : PlainProcessor
     }
 
     private bool IsLost(RedrivenRecord sent) =>
-        sent.IsLost(Output.StableEnd, (uint?)Output.ReadCommitted(Output.Start).Find(each => each.Offset == sent.Offset)?.Token);
+        sent.IsLost(
+            Output.StableEnd,
+            (uint?)Output.ReadCommitted(Output.Start).Find(each => each.Offset == sent.Offset)?.Token
+        );
 }

@@ -48,7 +48,8 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
         result is { Problem: null, Letter.Source: { } source } ? _newest[source] : null;
 
     /// <summary>The letters of an earlier topic of the same name are older than all records.</summary>
-    private static long OffsetOf(ResolvedLetter result) => result.Letter.SourceOffset + (result.IsOfEarlierTopic ? long.MinValue : 0);
+    private static long OffsetOf(ResolvedLetter result) =>
+        result.Letter.SourceOffset + (result.IsOfEarlierTopic ? long.MinValue : 0);
 
     private ResolvedLetter Check(ResolvedLetter result)
     {

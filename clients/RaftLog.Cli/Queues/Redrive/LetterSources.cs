@@ -75,7 +75,10 @@ internal sealed class LetterSources(
                         $"The outcome of the record's transaction is unknown. {absence} --unknown-outcome sends the copy anyway.",
                     _ => null,
                 };
-                return new(letter, letter.HasCopy ? letter.Copy() : original, problem) { IsOfEarlierTopic = isOfEarlierTopic };
+                return new(letter, letter.HasCopy ? letter.Copy() : original, problem)
+                {
+                    IsOfEarlierTopic = isOfEarlierTopic,
+                };
             }
         }
 
@@ -115,7 +118,8 @@ internal sealed class LetterSources(
     private bool HasOtherTopicId(DeadLetter letter) =>
         letter is { TopicId: { } id, Source: { } source } && id != topics[source.Topic].Id;
 
-    private bool NeedsOriginal(DeadLetter letter) => HasOtherTopicId(letter) ? letter.HasTimestamp : !letter.HasCopy || letter.MayBeAborted;
+    private bool NeedsOriginal(DeadLetter letter) =>
+        HasOtherTopicId(letter) ? letter.HasTimestamp : !letter.HasCopy || letter.MayBeAborted;
 
     private string? Check(DeadLetter letter)
     {

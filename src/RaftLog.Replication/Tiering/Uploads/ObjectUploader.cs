@@ -282,5 +282,10 @@ internal sealed class ObjectUploader(LeaderTerm leader, CatalogEditor editor)
         });
 
     /// <param name="CutTransactions">Valid if the copy ends at or after the tiered end.</param>
-    private readonly record struct Copy(RemoteObject? Row, EntryBoundary Next, EpochTable Epochs, ImmutableArray<CutTransaction> CutTransactions);
+    private readonly record struct Copy(
+        RemoteObject? Row,
+        EntryBoundary Next,
+        EpochTable Epochs,
+        ImmutableArray<CutTransaction> CutTransactions
+    );
 }
