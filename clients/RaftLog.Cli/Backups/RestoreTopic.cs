@@ -112,17 +112,20 @@ internal sealed class RestoreTopic : RestoreVerb
 
         async Task<RestoreReceipt> SendAsync(TopicRestoreRequest body, bool describes)
         {
-            var receipt = await api.PostAsync(
-                $"backups/{id}/restore-topic",
-                body,
-                ApiJson.Default.TopicRestoreRequest,
-                ApiJson.Default.RestoreReceipt
-            );
+            var receipt = await PostAsync(api, id, body);
             if (describes && receipt.Contents is { } contents)
                 Describe(run, receipt, contents, row);
             return receipt;
         }
     }
+
+    private static Task<RestoreReceipt> PostAsync(BackupApi api, string id, TopicRestoreRequest request) =>
+        api.PostAsync(
+            $"backups/{id}/restore-topic",
+            request,
+            ApiJson.Default.TopicRestoreRequest,
+            ApiJson.Default.RestoreReceipt
+        );
 
     /// <summary>The controller continues a restore even if the command is interrupted, or loses its broker.</summary>
     private static async Task<RestoreReceipt> WarnIfUnconfirmedAsync(

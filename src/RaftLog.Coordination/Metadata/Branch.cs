@@ -27,7 +27,7 @@ public sealed record Branch(Guid Id, long Start, ImmutableArray<BranchPoint> Poi
     /// </summary>
     public bool SucceedsAll => UnknownSharedEnd == 0;
 
-    /// <summary>A number that stands for the id. The sum over some partitions changes when one of them branches.</summary>
+    /// <summary>A number that stands for the id. A sum over partitions changes when one of them branches.</summary>
     public long Checksum => BinaryPrimitives.ReadInt64LittleEndian(Id.ToByteArray());
 
     /// <summary>Returns the branch of a partition that was neither restored nor elected uncleanly.</summary>

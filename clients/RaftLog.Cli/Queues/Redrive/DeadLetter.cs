@@ -47,7 +47,7 @@ internal sealed class DeadLetter
     /// <summary>True if only the source partition shows whether the record was committed.</summary>
     internal bool MayBeAborted => !IsHosted && (TopicId is null || Transaction is not null);
 
-    /// <summary>True if <see cref="MayDescribe"/> is exact enough to find the original under another topic id.</summary>
+    /// <summary>True if <see cref="MayDescribe"/> is exact enough to find the original with another topic id.</summary>
     internal bool HasTimestamp => Number("timestamp") is not null;
 
     /// <summary>All descriptions of the failure.</summary>
