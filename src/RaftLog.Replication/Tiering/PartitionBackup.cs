@@ -81,7 +81,18 @@ public sealed record PartitionBackup
             PartitionManifest.Read(await storage.Client.ReadEnvelopeAsync(RemoteKeys.Folder(backupId, group), manifest))
         );
 
-    /// <summary>Drops what release 0.3.0 would ignore, so that replicas of both releases restore the same log.</summary>
+    /// <summary>
+    /// True if this log has the records that an earlier manifest had committed. An unclean election may have lost them.
+    /// </summary>
+    public bool Continues(PartitionBackup earlier) =>
+        earlier.Term == Term
+        || (
+            Manifest.Catalog.Epochs.EndOf(earlier.Term, EndOffset) is var (term, end)
+            && term == earlier.Term
+            && end >= earlier.Manifest.HighWatermark
+        );
+
+    /// <summary>Drops what release 0.3.0 would ignore, so that both releases restore the same log.</summary>
     public PartitionBackup AtLevel8() =>
         this with
         {

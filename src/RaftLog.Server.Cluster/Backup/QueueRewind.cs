@@ -31,7 +31,9 @@ internal sealed class QueueRewind(
             var completeMs = Math.Min(outputs.SafeMs + 1, FindLettersCompleteMs(group) ?? long.MaxValue);
             if (backup.TimeMs <= completeMs)
                 continue;
-            var earlier = await new RestorePoints(storage, survey.Id, backup.Group).FindAtAsync(completeMs);
+            var earlier = await new RestorePoints(storage, survey.Id, backup.Group)
+                .ReadAsync([])
+                .FirstOrDefaultAsync(each => each.TimeMs <= completeMs && backup.Continues(each));
             if (ShareRewind.Apply(backup, group, earlier) is not var (rewound, from, to))
                 continue;
             backup = rewound;
