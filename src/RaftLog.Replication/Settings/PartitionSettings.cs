@@ -95,6 +95,8 @@ public sealed record PartitionSettings
             SegmentBytes = SegmentBytes,
             SegmentAge = Duration(SegmentMs),
             SegmentJitter = Duration(SegmentJitterMs),
+            // A first copy of compacted records can span years within seconds.
+            SegmentLifetimeMin = IsMirrored ? TimeSpan.FromMinutes(1) : TimeSpan.Zero,
             IndexIntervalBytes = IndexIntervalBytes,
             IsCompacted = Compaction is not null,
             HasFsyncPriority = !IsInternal,

@@ -19,6 +19,9 @@ public sealed record LogOptions
     /// </summary>
     public TimeSpan SegmentJitter { get; init; }
 
+    /// <summary>The wall-clock time for which the records' timestamps cannot roll a new segment.</summary>
+    public TimeSpan SegmentLifetimeMin { get; init; }
+
     /// <summary>Roll when the sparse index of the segment would grow past this (<c>segment.index.bytes</c>).</summary>
     public int SegmentIndexBytes { get; init; } = 10 << 20;
 

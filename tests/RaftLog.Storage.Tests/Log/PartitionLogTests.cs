@@ -57,6 +57,25 @@ public class PartitionLogTests
     }
 
     [Fact]
+    public void Old_timestamps_roll_a_segment_only_after_its_minimum_lifetime()
+    {
+        var (age, lifetime) = (TimeSpan.FromHours(1), TimeSpan.FromMinutes(1));
+        var log = new LogHarness(
+            _disk,
+            LogHarness.SmallSegments with
+            {
+                SegmentAge = age,
+                SegmentLifetimeMin = lifetime,
+            }
+        );
+        var created = log.AppendData(1, timestampMs: 0).AppendTimeMs;
+        var later = 2 * (long)age.TotalMilliseconds;
+
+        Assert.False(log.Log.ShouldRollBefore(0, created + 59_999, timestampMs: later));
+        Assert.True(log.Log.ShouldRollBefore(0, created + 60_000, timestampMs: later));
+    }
+
+    [Fact]
     public void The_first_segment_is_as_old_after_a_restart_as_before()
     {
         var options = LogHarness.SmallSegments with { SegmentAge = TimeSpan.FromSeconds(1) };

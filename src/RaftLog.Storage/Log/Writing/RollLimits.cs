@@ -29,7 +29,9 @@ internal static class RollLimits
         var ageMs = options.SegmentAge.TotalMilliseconds - JitterMs(active, group, options);
         if (active.FirstTimestampMs is not { } firstMs || firstMs < 0)
             return active.CreatedTimeMs > 0 && nowMs > 0 && Math.Abs(nowMs - active.CreatedTimeMs) > ageMs;
-        return timestampMs is { } newestMs && (newestMs >= 0 ? newestMs : nowMs) - firstMs > ageMs;
+        return timestampMs is { } newestMs
+            && (newestMs >= 0 ? newestMs : nowMs) - firstMs > ageMs
+            && Math.Abs(nowMs - active.CreatedTimeMs) >= Math.Min(ageMs, options.SegmentLifetimeMin.TotalMilliseconds);
     }
 
     /// <summary>
