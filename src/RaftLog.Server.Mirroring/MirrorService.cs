@@ -1,10 +1,12 @@
 using RaftLog.Admin;
 using RaftLog.Configs;
+using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.PeerProtocol;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.CoordinatorRuntime.Groups;
+using RaftLog.Server.CoordinatorRuntime.Shares;
 using RaftLog.Server.Mirroring.Calls;
 using RaftLog.Server.Mirroring.Controlling;
 using RaftLog.Server.Mirroring.Copying;
@@ -32,6 +34,7 @@ internal sealed class MirrorService : IAsyncDisposable
     internal MirrorService(
         IEnumerable<MirrorSourceOptions> sources,
         GroupCoordinator groups,
+        ShareStateService shares,
         IPeerCalls peers,
         MirrorServices services
     )
@@ -39,7 +42,7 @@ internal sealed class MirrorService : IAsyncDisposable
         (_services, _calls, _offsets) = (
             services,
             new MirrorCalls(peers, HandleAsync, services),
-            new OffsetWriter(groups, services)
+            new OffsetWriter(groups, shares, services)
         );
         var memory = new CopyMemory(services.MemoryBytesMax);
         foreach (var (index, configured) in sources.Index())
@@ -55,7 +58,7 @@ internal sealed class MirrorService : IAsyncDisposable
             _controllers[source.Name] = new SourceController(source, _calls, _offsets, services);
         }
 
-        _controller = new MirrorController(_controllers, services);
+        _controller = new MirrorController(_controllers, _calls, services);
     }
 
     internal void Register(PeerCallDispatcher dispatcher) => _calls.Register(dispatcher);
@@ -121,7 +124,16 @@ internal sealed class MirrorService : IAsyncDisposable
                     each.Problems.Select(problem => (each.Source, problem))
                 ),
             ]
-        );
+        )
+        {
+            CheckpointAges =
+            [
+                .. from each in _controller.Findings ?? []
+                let sinceMs = each.CheckpointAtMs ?? each.StartedAtMs
+                where sinceMs is not null
+                select (each.Source, _services.NowMs - sinceMs.Value),
+            ],
+        };
 
     /// <summary>
     /// Names only the codes of errors, because users without Alter on the cluster can read the check. Null if the
@@ -179,11 +191,40 @@ internal sealed class MirrorService : IAsyncDisposable
             { Start: { } start } => new(Receipt: await _controller.StartAsync(source, start, ct)),
             { Stop: { } stop } => new(Receipt: await _controller.StopAsync(source, stop, ct)),
             { Promotion: { } promotion } => new(Receipt: await _controller.PromoteAsync(source, promotion, ct)),
-            { Offsets: { } offsets } => new(Offsets: await _offsets.WriteAsync(offsets)),
+            { Offsets: { } offsets } => new(Offsets: await _offsets.WriteAsync(offsets, request.ShareGroups ?? [])),
+            { Trims: { } trims } => new(Starts: await TrimAsync(source, trims)),
+            { Floors: { } floors } => await RaiseAsync(floors),
             { ListsOffsets: true } => await _offsets.ListAsync(),
             { Probes: true } => await ProbeAsync(source, ct),
             _ => new(Report: new([.. LedPartitions().Select(Describe)], _controller.Findings)),
         };
+    }
+
+    private async Task<List<MirroredOffset>> TrimAsync(string source, IReadOnlyList<MirroredOffset> trims)
+    {
+        var led = LedPartitions()
+            .Where(each => each.Mirror.Source == source)
+            .Select(static each => each.Partition)
+            .ToList();
+        await Task.WhenAll(
+            from partition in led
+            join trim in trims on partition.Id equals new RaftGroupId(trim.TopicId, trim.Partition)
+            where trim.Offset > partition.Status.LogStartOffset.Value
+            select partition.Mirror.TrimAsync(new Offset(trim.Offset))
+        );
+        return
+        [
+            .. from partition in led
+            let start = partition.Status.LogStartOffset.Value
+            where start > 0
+            select new MirroredOffset(partition.Name.Topic, partition.Id.TopicId, partition.Id.Partition, start, ""),
+        ];
+    }
+
+    private async Task<MirrorResponse> RaiseAsync(IReadOnlyList<MirroredOffset> floors)
+    {
+        await _offsets.RaiseAsync(floors);
+        return new();
     }
 
     private async Task<MirrorResponse> ProbeAsync(string name, CancellationToken ct)

@@ -127,15 +127,51 @@ internal static class Problems
     internal static MirrorProblem OffsetsHeld { get; } =
         Warning(
             "offsetsHeld",
-            "Group offsets are held back until these partitions have caught up, and their transactions have ended.",
-            "Wait, or solve the partitions' problems. After a forced promotion, groups would repeat more records."
+            "The next checkpoint waits until these partitions have caught up, and their transactions have ended. Group offsets and trims are held back meanwhile.",
+            "Wait, solve the partitions' problems, or exclude their topics. After a forced promotion, groups would repeat more records, and a new group would have no offsets."
         );
 
     internal static MirrorProblem ShareGroups { get; } =
         Warning(
             "shareGroups",
-            "The delivery state of share groups is not copied.",
-            "Let them finish their records at the source. After the promotion, set them up here with 'raftlog queue create GROUP TOPIC --from end'."
+            "Only the start offsets of share groups are copied. After the promotion, all records from the first unfinished one are delivered, with new delivery counts.",
+            "Copy their configs with 'raftlog cluster apply --only groups'. Before a planned move, let them finish their records."
+        );
+
+    internal static MirrorProblem Level8ShareGroups { get; } =
+        ShareGroups with
+        {
+            Message = "The delivery state of share groups is not copied below format level 9.",
+            Advice =
+                "After the promotion, run 'raftlog queue create GROUP TOPIC --from start'. Use '--from end' only if the group had finished its records at the source.",
+        };
+
+    internal static MirrorProblem SchemasNotCopied { get; } =
+        Warning(
+            "schemasNotCopied",
+            "The source has a schema registry, and a mirror copies no schemas. Records with a newer schema cannot be decoded here.",
+            "Run 'raftlog schema import' after each new schema, and before the promotion."
+        );
+
+    internal static MirrorProblem FewerReplicas { get; } =
+        Warning(
+            "fewerReplicas",
+            "The copy has fewer replicas than the source's topic.",
+            "Add brokers or raise --replication-factor before the start. Afterwards, reassign the topic."
+        );
+
+    internal static MirrorProblem LeftOut { get; } =
+        Warning(
+            "leftOut",
+            "Topics whose names begin with __ are not mirrored.",
+            "If an application needs one, copy it with 'raftlog topic copy' during the switch."
+        );
+
+    internal static MirrorProblem Withheld { get; } =
+        Transient(
+            "withheld",
+            "The source has later records, but returns none within the longest wait of a fetch.",
+            "Check the source's tiered storage. Copying resumes automatically."
         );
 
     internal static MirrorProblem Users { get; } =

@@ -12,6 +12,9 @@ internal sealed record MirrorSample(
     List<(string Source, MirrorProblem Problem)> Problems
 )
 {
+    /// <summary>On the controller, the time in ms since each running mirror's last complete checkpoint.</summary>
+    internal List<(string Source, long AgeMs)> CheckpointAges { get; init; } = [];
+
     /// <summary>The errors of the partitions, and those that the controller has found.</summary>
     internal IEnumerable<(string Source, MirrorProblem Problem)> Errors =>
         (
@@ -31,6 +34,7 @@ internal sealed class MirrorMetrics
     private readonly ExpiringGaugeSeries _lag;
     private readonly ExpiringGaugeSeries _lagSeconds;
     private readonly ExpiringGaugeSeries _problems;
+    private readonly ExpiringGaugeSeries _checkpointAge;
     private readonly Lock _gate = new();
     private volatile Func<MirrorSample>? _source;
 
@@ -69,6 +73,13 @@ internal sealed class MirrorMetrics
                 "code"
             )
         );
+        _checkpointAge = new(
+            factory.CreateGauge(
+                "raftlog_mirror_checkpoint_age_seconds",
+                "On the controller, the time since a mirror's last complete checkpoint of records, offsets and trims.",
+                "source"
+            )
+        );
         registry.AddBeforeCollectCallback(Collect);
     }
 
@@ -79,7 +90,7 @@ internal sealed class MirrorMetrics
         lock (_gate)
         {
             var sample = _source?.Invoke() ?? new([], []);
-            ExpiringGaugeSeries[] all = [_partitions, _lag, _lagSeconds, _problems];
+            ExpiringGaugeSeries[] all = [_partitions, _lag, _lagSeconds, _problems, _checkpointAge];
             Array.ForEach(all, static series => series.Begin());
             foreach (
                 var topic in sample.Partitions.GroupBy(
@@ -88,6 +99,8 @@ internal sealed class MirrorMetrics
                 )
             )
                 Set(topic.Key.Source, topic.Key.Topic, [.. topic]);
+            foreach (var (source, ageMs) in sample.CheckpointAges)
+                _checkpointAge.Set(ageMs / 1000.0, source);
             var errors = sample.Errors.GroupBy(
                 static each => (each.Source, each.Problem.Code),
                 static each => each.Problem

@@ -272,6 +272,16 @@ tests:
         eval_time: 15m
         exp_samples: [{ labels: 'ALERTS{alertname="RaftLogMirrorBehind",alertstate="firing",severity="warning",job="raftlog",source="kafka",topic="orders"}', value: 1 }]
 
+  - name: a mirror whose checkpoint stays old alerts
+    interval: 15s
+    input_series:
+      - { series: 'raftlog_mirror_checkpoint_age_seconds{job="raftlog",instance="a",source="kafka"}', values: 400x70 }
+      - { series: 'raftlog_mirror_checkpoint_age_seconds{job="raftlog",instance="a",source="other"}', values: 5x70 }
+    promql_expr_test:
+      - expr: ALERTS{alertname="RaftLogMirrorCheckpointOld",alertstate="firing"}
+        eval_time: 10m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogMirrorCheckpointOld",alertstate="firing",severity="warning",job="raftlog",source="kafka"}', value: 1 }]
+
   - name: records at the source of a promoted mirror alert at once, and other errors if they last
     interval: 1m
     input_series:

@@ -18,7 +18,7 @@ internal sealed class MirrorStartVerb : Verb
     );
     private readonly Option<int?> _replicationFactor = Values.Number(
         "--replication-factor",
-        "The replicas of new topics. Default: the cluster's default.",
+        "The replicas of new topics. Default: the source's, or the cluster's default if higher.",
         min: 1,
         max: short.MaxValue
     );

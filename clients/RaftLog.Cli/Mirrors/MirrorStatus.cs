@@ -67,6 +67,7 @@ internal sealed class MirrorStatus : Verb
             { "clusterId", mirror.ClusterId },
             { "lag", mirror.Lag },
             { "behindMs", DurationOf(mirror.LagMs) },
+            { "checkpointAt", TimeOf(mirror.CheckpointAt) },
             { "groups", mirror.Groups },
             { "groupsCopiedAt", TimeOf(mirror.GroupsCopiedAt) },
             { "topicPatterns", Cell.List(mirror.Settings.Topics ?? []) },
@@ -97,6 +98,10 @@ internal sealed class MirrorStatus : Verb
             : "";
         yield return $"Mirror of {mirror.Source}: {NameOf(mirror.State)}, lag {(mirror.Lag is { } lag ? Phrases.RecordCount(lag) : "unknown")}.";
         yield return $"Topics {string.Join(',', settings.Topics ?? [])}{excluded}; groups {(settings.Groups is [_, ..] groups ? string.Join(',', groups) : "none")}{rate}.";
+        if (TimeOf(mirror.CheckpointAt) is { } checkpoint)
+            yield return $"The last complete checkpoint is from {((Cell)checkpoint).Text}. A failover can lose later records, and repeats later work.";
+        else if (mirror.State <= MirrorCondition.Copying)
+            yield return "No complete checkpoint is known, so a failover may lose records and group offsets of any age.";
         if (mirror is { Groups: { } count, GroupsCopiedAt: not null })
             yield return $"The offsets of {DisplayFormat.Count(count, "group")} were copied at {((Cell)TimeOf(mirror.GroupsCopiedAt)).Text}.";
         List<Row> rows = PartitionsOf(mirror).Any()

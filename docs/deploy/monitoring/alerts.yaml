@@ -374,6 +374,14 @@ groups:
           summary: The mirror of {{ $labels.topic }} from {{ $labels.source }} is more than 5 minutes behind. A forced promotion would lose those records.
           description: raftlog mirror status shows the lag, the rate limit and the problems. A first copy is behind until it is complete.
 
+      - alert: RaftLogMirrorCheckpointOld
+        expr: max by (job, namespace, source) (raftlog_mirror_checkpoint_age_seconds) > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The last complete checkpoint of the mirror of {{ $labels.source }} is more than 5 minutes old. A failover would lose or repeat that much work.
+          description: raftlog mirror status names the partitions or groups that hold it back, such as one with an open transaction.
+
       - alert: RaftLogMirrorFails
         expr: sum by (job, namespace, source, code) (raftlog_mirror_errors{code!="sourceAhead"}) > 0
         for: 5m

@@ -60,6 +60,10 @@ internal sealed record MirrorList(
 /// </param>
 /// <param name="Topics">The mirrored topics, and those promoted within the last hour.</param>
 /// <param name="Problems">The problems of the source, topics, partitions and groups.</param>
+/// <param name="CheckpointAt">
+/// The time of the last complete checkpoint, in Unix milliseconds; null if unknown. A forced promotion can lose later
+/// records, and repeats later work.
+/// </param>
 internal sealed record MirrorDetail(
     string Source,
     MirrorCondition State,
@@ -70,7 +74,8 @@ internal sealed record MirrorDetail(
     int? Groups,
     long? GroupsCopiedAt,
     IReadOnlyList<MirrorTopic> Topics,
-    IReadOnlyList<MirrorProblem> Problems
+    IReadOnlyList<MirrorProblem> Problems,
+    long? CheckpointAt = null
 );
 
 /// <summary>A mirrored topic.</summary>
@@ -165,7 +170,7 @@ internal sealed record MirrorProblem(
 /// <param name="Topics">The topics to copy. In a pattern, * stands for any text. The default is all.</param>
 /// <param name="ExcludedTopics">The patterns of the topics to leave out.</param>
 /// <param name="Groups">The patterns of the groups whose offsets are copied. The default is all.</param>
-/// <param name="ReplicationFactor">The replication factor of new topics; -1 for the cluster's default.</param>
+/// <param name="ReplicationFactor">The replication factor of new topics; -1 for the source's.</param>
 /// <param name="BytesPerSecondMax">The limit on the bytes per second that each broker fetches; 0 for none.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record MirrorSettings(

@@ -326,6 +326,15 @@ public sealed class GroupMachine
         return decision;
     }
 
+    /// <summary>Raises the copied offsets that are below their partitions' log start offsets.</summary>
+    public GroupDecision DecideRaiseMirroredOffsets(IRequestHandle handle, IReadOnlyList<MirroredOffset> starts)
+    {
+        var decision = _context.Decision.Begin();
+        MirroredOffsets.Raise(_context, starts);
+        decision.Respond(handle, new MirroredOffsetsResult());
+        return decision;
+    }
+
     /// <summary>
     /// Copies offsets from a mirror's source. The response is a <see cref="MirroredOffsetsResult"/>.
     /// </summary>

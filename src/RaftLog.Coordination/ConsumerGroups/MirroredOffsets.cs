@@ -96,6 +96,28 @@ internal static class MirroredOffsets
             select (groupId, copied)
         ).ToDictionary();
 
+    /// <summary>An offset below the log start is out of range, so <c>latest</c> would skip the backlog.</summary>
+    internal static void Raise(GroupContext context, IReadOnlyList<MirroredOffset> starts)
+    {
+        var byPartition = starts.ToLookup(static each => new TopicPartition(each.Topic, each.Partition));
+        var raised =
+            from listed in List(context)
+            from partition in listed.Value
+            from start in byPartition[partition]
+            let stored = context.Offsets.Find(listed.Key, start.Topic, start.Partition)
+            where stored?.TopicId == start.TopicId && stored.Position < start.Offset
+            select context.Branches.RecordOf(
+                new(listed.Key, start.Topic, start.Partition),
+                stored with
+                {
+                    Position = start.Offset,
+                    Metadata = "",
+                }
+            );
+        foreach (var record in raised.ToList())
+            context.Decision.Append(record);
+    }
+
     private static bool HasHadMembers(GroupContext context, string groupId) =>
         context.TryFind(groupId, out var group) && group is not ClassicGroup { IsEmpty: true, ProtocolType: "" };
 }

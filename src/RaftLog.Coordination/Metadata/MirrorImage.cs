@@ -16,7 +16,7 @@ public sealed record MirrorImage(string Source, string ClusterId)
     /// <summary>The patterns of the groups whose offsets are copied.</summary>
     public ImmutableArray<string> Groups { get; init; } = [NamePatterns.All];
 
-    /// <summary>The replication factor of new topics; -1 for the cluster's default.</summary>
+    /// <summary>The replication factor of new topics; -1 for the source's.</summary>
     public short ReplicationFactor { get; init; } = -1;
 
     /// <summary>The limit on the bytes per second that each broker fetches; 0 for none.</summary>

@@ -7,7 +7,11 @@ namespace RaftLog.Coordination.Metadata;
 /// <param name="Id">Its id at the source; empty if the source has no topic ids.</param>
 /// <param name="Partitions">Its number of partitions.</param>
 /// <param name="Configs">Its effective configs.</param>
-public sealed record SourceTopic(string Name, Guid Id, int Partitions, ImmutableArray<SourceConfig> Configs);
+public sealed record SourceTopic(string Name, Guid Id, int Partitions, ImmutableArray<SourceConfig> Configs)
+{
+    /// <summary>The highest number of replicas among its partitions.</summary>
+    public short ReplicationFactor { get; init; }
+}
 
 /// <summary>The effective value of a topic config at a mirror's source.</summary>
 /// <param name="Value">Its value.</param>
@@ -18,6 +22,9 @@ public readonly record struct SourceConfig(string Name, string Value, bool IsOve
 /// <param name="Name">The topic's name.</param>
 public sealed record FollowedTopic(string Name)
 {
+    /// <summary>The number of replicas that the copy has fewer than the source's topic.</summary>
+    public int MissingReplicas { get; init; }
+
     /// <summary>True if a topic of this name exists, and is no copy of the source's.</summary>
     public bool HasNameClash { get; init; }
 

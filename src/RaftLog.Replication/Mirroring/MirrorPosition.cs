@@ -12,4 +12,13 @@ public sealed record MirrorPosition(Term Term, Offset Start, Offset End, MirrorS
 {
     /// <summary>True if a copied transaction has no marker yet.</summary>
     public bool HasOpenTransaction { get; init; }
+
+    /// <summary>
+    /// Returns the log start offset for the next range. Copied records stay until a checkpoint trims them, because the
+    /// groups' positions in this cluster are older than the source's.
+    /// </summary>
+    /// <param name="sourceStart">The source's log start offset. The copy must follow if it is behind that.</param>
+    /// <param name="awaitsCheckpoint">False to trim at once.</param>
+    public Offset StartFor(Offset sourceStart, bool awaitsCheckpoint) =>
+        awaitsCheckpoint && sourceStart <= End ? Start : sourceStart;
 }

@@ -75,6 +75,13 @@ public sealed class PartitionMirror
         }
     }
 
+    /// <summary>Deletes copied records, unless the copy has ended. Returns false if the trim is not appended.</summary>
+    public Task<bool> TrimAsync(Offset start) =>
+        _pump.QueryAsync(
+            () => Position() is { State.Phase: MirrorPhase.Copying } && TryTrim(Offset.Min(start, End)),
+            static () => false
+        );
+
     /// <summary>Completes when all appended entries are committed, or this replica no longer leads.</summary>
     public Task WaitForCommitAsync() => _commands.SubmitAsync(static _ => null);
 

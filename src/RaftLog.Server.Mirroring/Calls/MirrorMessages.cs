@@ -12,6 +12,9 @@ namespace RaftLog.Server.Mirroring.Calls;
 /// <param name="Start">For the controller.</param>
 /// <param name="Stop">For the controller.</param>
 /// <param name="Promotion">For the controller.</param>
+/// <param name="ShareGroups">The groups among <paramref name="Offsets"/> that are share groups.</param>
+/// <param name="Trims">For the leaders: the offsets to trim to. The response has all their log start offsets.</param>
+/// <param name="Floors">For the group coordinators: the log start offsets to raise copied offsets to.</param>
 internal sealed record MirrorRequest(
     string Source = "",
     bool Probes = false,
@@ -19,7 +22,10 @@ internal sealed record MirrorRequest(
     IReadOnlyDictionary<string, List<MirroredOffset>>? Offsets = null,
     MirrorStart? Start = null,
     MirrorStop? Stop = null,
-    MirrorPromotion? Promotion = null
+    MirrorPromotion? Promotion = null,
+    IReadOnlyList<string>? ShareGroups = null,
+    IReadOnlyList<MirroredOffset>? Trims = null,
+    IReadOnlyList<MirroredOffset>? Floors = null
 );
 
 /// <summary>The response of <see cref="PeerCallKind.Mirror"/>. Parts that were not requested are null.</summary>
@@ -31,7 +37,8 @@ internal sealed record MirrorResponse(
     MirrorProblem? Problem = null,
     IReadOnlyDictionary<string, MirroredOffsetsResult>? Offsets = null,
     IReadOnlyDictionary<string, List<TopicPartition>>? CopiedOffsets = null,
-    MirrorReceipt? Receipt = null
+    MirrorReceipt? Receipt = null,
+    IReadOnlyList<MirroredOffset>? Starts = null
 );
 
 [JsonSourceGenerationOptions(

@@ -2,11 +2,12 @@ using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.CoordinatorRuntime.Groups;
+using RaftLog.Server.CoordinatorRuntime.Shares;
 
 namespace RaftLog.Server.Mirroring.Calls;
 
 /// <summary>Stores a source's group offsets through the groups' coordinators.</summary>
-internal sealed class OffsetWriter(GroupCoordinator coordinator, MirrorServices services)
+internal sealed class OffsetWriter(GroupCoordinator coordinator, ShareStateService shares, MirrorServices services)
 {
     private const int GroupsPerCall = 200;
 
@@ -16,6 +17,7 @@ internal sealed class OffsetWriter(GroupCoordinator coordinator, MirrorServices 
     internal async Task<Dictionary<string, MirroredOffsetsResult>> SendAsync(
         MirrorCalls calls,
         Dictionary<string, List<MirroredOffset>> groups,
+        IReadOnlySet<string> shareGroups,
         CancellationToken ct
     )
     {
@@ -38,19 +40,22 @@ internal sealed class OffsetWriter(GroupCoordinator coordinator, MirrorServices 
         {
             List<KeyValuePair<string, MirroredOffsetsResult>> all = [];
             foreach (var chunk in led.Chunk(GroupsPerCall))
-                all.AddRange(await SendChunkAsync(calls, led.Key, chunk.ToDictionary(), ct));
+                all.AddRange(await SendChunkAsync(calls, led.Key, chunk.ToDictionary(), shareGroups, ct));
             return all;
         }
     }
 
     /// <summary>Stores the offsets of groups whose coordinator is this broker.</summary>
     internal async Task<Dictionary<string, MirroredOffsetsResult>> WriteAsync(
-        IReadOnlyDictionary<string, List<MirroredOffset>> groups
+        IReadOnlyDictionary<string, List<MirroredOffset>> groups,
+        IReadOnlyList<string> shareGroups
     )
     {
         var results = await Task.WhenAll(
             groups.Select(group =>
             {
+                if (shareGroups.Contains(group.Key))
+                    return WriteStartsAsync(group.Key, group.Value);
                 var call = new CopyCall(group.Key, group.Value, services.Cluster);
                 coordinator.Post(group.Key, call);
                 return call.Result;
@@ -65,7 +70,7 @@ internal sealed class OffsetWriter(GroupCoordinator coordinator, MirrorServices 
         var results = await Task.WhenAll(
             coordinator.LeaderShards.Select(static shard =>
             {
-                var call = new ListCall();
+                var call = new ShardWideCall(static (machine, handle) => machine.DecideListMirroredOffsets(handle));
                 shard.Post(call);
                 return call.Result;
             })
@@ -80,10 +85,54 @@ internal sealed class OffsetWriter(GroupCoordinator coordinator, MirrorServices 
             );
     }
 
+    /// <summary>Raises this broker's copied offsets to the log start offsets. A failed shard keeps them.</summary>
+    internal Task RaiseAsync(IReadOnlyList<MirroredOffset> starts) =>
+        Task.WhenAll(
+            coordinator.LeaderShards.Select(shard =>
+            {
+                var call = new ShardWideCall((machine, handle) => machine.DecideRaiseMirroredOffsets(handle, starts));
+                shard.Post(call);
+                return call.Result;
+            })
+        );
+
+    /// <summary>Until the promotion, a share group without members follows the source, whatever it did here.</summary>
+    private async Task<MirroredOffsetsResult> WriteStartsAsync(string groupId, List<MirroredOffset> offsets)
+    {
+        var image = services.Cluster.Image;
+        var wanted = offsets
+            .Where(each => image.TryGetTopic(each.TopicId, out var topic) && topic.IsMirrored)
+            .ToDictionary(static each => new RaftGroupId(each.TopicId, each.Partition), static each => each.Offset);
+        var group = await coordinator.DecideAsync(groupId, (machine, caller) => machine.DecideView(caller, groupId));
+        if (group.HasMembers)
+            return new(IsLocal: true);
+        var known = wanted.Keys.Where(id => group.Topics.ContainsKey(id.TopicId)).ToList();
+        foreach (var (id, state) in known.Zip(await shares.DescribeAsync(groupId, group, known)))
+        {
+            if (state is { ErrorCode: ErrorCode.None, Details.StateEpoch: > 0 } && state.StartOffset == wanted[id])
+                wanted.Remove(id);
+        }
+
+        if (wanted.Count == 0)
+            return new();
+        List<TopicImage> topics = [.. wanted.Keys.Select(id => image.TopicsById[id.TopicId])];
+        group = await coordinator.DecideAsync(groupId, (machine, caller) =>
+            machine.DecideReset(caller, groupId, topics)
+        );
+        var error =
+            group.Error != ErrorCode.None
+                ? group.Error
+                : (await shares.ResetAsync(groupId, wanted.Select(static each => (each.Key, each.Value))))
+                    .Select(static row => row.ErrorCode)
+                    .FirstOrDefault(static code => code != ErrorCode.None);
+        return new(Error: error == ErrorCode.None ? null : group.Message ?? error.DefaultMessage());
+    }
+
     private static async Task<IReadOnlyDictionary<string, MirroredOffsetsResult>> SendChunkAsync(
         MirrorCalls calls,
         NodeId broker,
         Dictionary<string, List<MirroredOffset>> groups,
+        IReadOnlySet<string> shareGroups,
         CancellationToken ct
     )
     {
@@ -91,7 +140,12 @@ internal sealed class OffsetWriter(GroupCoordinator coordinator, MirrorServices 
         {
             var response = broker.IsNone
                 ? null
-                : await calls.CallAsync(broker, new MirrorRequest(Offsets: groups), MirrorCalls.BrokerTimeout, ct);
+                : await calls.CallAsync(
+                    broker,
+                    new MirrorRequest(Offsets: groups, ShareGroups: [.. groups.Keys.Where(shareGroups.Contains)]),
+                    MirrorCalls.BrokerTimeout,
+                    ct
+                );
             return response?.Offsets ?? Failed(groups.Keys, ErrorCode.CoordinatorNotAvailable.DefaultMessage());
         }
         catch (MirrorException e)
@@ -103,14 +157,13 @@ internal sealed class OffsetWriter(GroupCoordinator coordinator, MirrorServices 
     private static Dictionary<string, MirroredOffsetsResult> Failed(IEnumerable<string> groups, string error) =>
         groups.ToDictionary(static id => id, _ => new MirroredOffsetsResult(Error: error));
 
-    private sealed class ListCall : GroupCall
+    private sealed class ShardWideCall(Func<GroupMachine, IRequestHandle, GroupDecision> decide) : GroupCall
     {
         private readonly TaskCompletionSource<object> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         internal Task<object> Result => _result.Task;
 
-        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
-            machine.DecideListMirroredOffsets(this);
+        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => decide(machine, this);
 
         internal override void Respond(object response) => _result.TrySetResult(response);
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Mirroring.Calls;
@@ -14,7 +15,11 @@ internal sealed record SourceGroup(
     string Id,
     bool IsEmpty,
     Dictionary<TopicPartition, (long Offset, string Metadata)> Offsets
-);
+)
+{
+    /// <summary>True for a share group, whose offsets are those of its first unfinished records.</summary>
+    internal bool IsShareGroup { get; init; }
+}
 
 /// <summary>The source's groups that a mirror selects.</summary>
 /// <param name="Listed">The ids of all such groups.</param>
@@ -42,7 +47,7 @@ internal sealed record GroupSurvey(
         };
 }
 
-/// <summary>Copies the committed offsets of the source's groups.</summary>
+/// <summary>Copies the offsets of the source's consumer groups, and the start offsets of its share groups.</summary>
 internal sealed class GroupFollower(
     SourceCluster source,
     MirrorCalls calls,
@@ -79,16 +84,22 @@ internal sealed class GroupFollower(
             new ConcurrentBag<MirrorProblem>()
         );
         var shares = IdsOf(listed, static group => group.ProtocolType == ShareProtocol);
+        var copiesShares = services.Cluster.Image.FormatLevel >= ClusterFeatures.BranchLevel;
 
         // A group may be missing from the list for lack of an ACL, so only its offsets show that it is gone.
         await Parallel.ForEachAsync(
-            listed.Select(static group => group.GroupId).Union(copied.Select(static group => group.Key)).Except(shares),
+            listed
+                .Select(static group => group.GroupId)
+                .Union(copied.Select(static group => group.Key))
+                .Except(copiesShares ? [] : shares),
             new ParallelOptions { MaxDegreeOfParallelism = ConcurrentReads, CancellationToken = ct },
             async (id, token) =>
             {
                 try
                 {
-                    var offsets = await source.ReadOffsetsAsync(id, requireStable, token);
+                    var offsets = shares.Contains(id)
+                        ? await source.ReadStartOffsetsAsync(id, token)
+                        : await source.ReadOffsetsAsync(id, requireStable, token);
                     read[id] = offsets.Where(each => topics.Contains(each.Key.Topic)).ToDictionary();
                 }
                 catch (SourceException e)
@@ -102,16 +113,17 @@ internal sealed class GroupFollower(
         return new(
             listed.ConvertAll(static each => each.GroupId),
             [
-                .. groups
-                    .Where(static each => each.Value.Count > 0)
-                    .Select(each => new SourceGroup(each.Key, !active.Contains(each.Key), each.Value)),
+                .. from each in groups
+                where each.Value.Count > 0
+                let isShare = shares.Contains(each.Key)
+                select new SourceGroup(each.Key, !active.Contains(each.Key), each.Value) { IsShareGroup = isShare },
             ],
             [
                 .. unknown,
                 .. metadata.OfflineCoordinators.Select(static each => Problems.NoSourceCoordinator.For($"{each}")),
                 .. failures.OrderBy(static each => each.Resources[0], StringComparer.Ordinal),
                 .. hidden,
-                .. shares.Select(static id => Problems.ShareGroups.For(id)),
+                .. shares.Select(id => (copiesShares ? Problems.ShareGroups : Problems.Level8ShareGroups).For(id)),
             ],
             [
                 .. groups.SelectMany(each =>
@@ -143,7 +155,11 @@ internal sealed class GroupFollower(
             .Concat(removed)
             .GroupBy(static each => each.Id, static each => each.Offset)
             .ToDictionary(static group => group.Key, static group => group.ToList());
-        var results = await writer.SendAsync(calls, offsets, ct);
+        var shares = survey
+            .Groups.Where(static group => group.IsShareGroup)
+            .Select(static group => group.Id)
+            .ToHashSet();
+        var results = await writer.SendAsync(calls, offsets, shares, ct);
         return
         [
             .. from each in results

@@ -1,6 +1,7 @@
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Configuration;
+using RaftLog.Server.Mirroring.Calls;
 
 namespace RaftLog.Server.Mirroring.Controlling;
 
@@ -8,7 +9,11 @@ namespace RaftLog.Server.Mirroring.Controlling;
 /// Starts, stops and promotes mirrors on the controller. A mirror whose source is no longer configured can still be
 /// stopped, or promoted by force.
 /// </summary>
-internal sealed class MirrorController(IReadOnlyDictionary<string, SourceController> sources, MirrorServices services)
+internal sealed class MirrorController(
+    IReadOnlyDictionary<string, SourceController> sources,
+    MirrorCalls calls,
+    MirrorServices services
+)
 {
     private static readonly TimeSpan ExpiryInterval = TimeSpan.FromSeconds(10);
 
@@ -75,6 +80,7 @@ internal sealed class MirrorController(IReadOnlyDictionary<string, SourceControl
         var isApplied = !promotion.DryRun && (promotion.Force || !SourceController.HasErrors(sample.Problems));
         if (isApplied)
         {
+            await RaiseOffsetsAsync(name, ct);
             var result = await services.Cluster.DecideAsync(
                 machine =>
                     MirrorDecisions.Promote(
@@ -99,6 +105,14 @@ internal sealed class MirrorController(IReadOnlyDictionary<string, SourceControl
             [.. sample.Groups.Select(static group => group.Id).Except(sample.LocalGroups)],
             MirrorProblem.Merge(sample.Problems)
         );
+    }
+
+    /// <summary>A partition trims before its checkpoint if its disk is full, or the source has overtaken it.</summary>
+    private async Task RaiseOffsetsAsync(string source, CancellationToken ct)
+    {
+        var (responses, _) = await calls.BroadcastAsync(new(source, Trims: []), MirrorCalls.BrokerTimeout, ct);
+        if (responses.SelectMany(static each => each.Response.Starts ?? []).ToList() is [_, ..] starts)
+            await calls.BroadcastAsync(new(source, Floors: starts), MirrorCalls.BrokerTimeout, ct);
     }
 
     private List<string> TopicsOf(string source, IReadOnlyList<string> patterns) =>

@@ -47,6 +47,12 @@ internal sealed class Preflight(
                 && SourceMetadata.Denies(each.Topic.TopicAuthorizedOperations, AclOperation.Read)
             select Problems.Unauthorized("Read on the topic").For(each.Name),
             .. survey.Topics.SelectMany(Risks),
+            .. from each in survey.Metadata.Topics
+            where
+                MirrorImage.IsReserved(each.Name)
+                && NamePatterns.AnyMatches(mirror.Topics, each.Name)
+                && !NamePatterns.AnyMatches(mirror.ExcludedTopics, each.Name)
+            select Problems.LeftOut.For(each.Name),
             .. Unmatched(Severity.Warning, "group", mirror.Groups, found.Listed),
             .. found.Problems,
             .. await ListUsersAsync(ct),

@@ -1,5 +1,4 @@
 using RaftLog.Coordination.Metadata.Decisions;
-using RaftLog.Server.Mirroring.Calls;
 using RaftLog.Server.Mirroring.Sources;
 
 namespace RaftLog.Server.Mirroring.Controlling;
@@ -11,15 +10,15 @@ namespace RaftLog.Server.Mirroring.Controlling;
 /// <param name="patterns">The topics to promote; empty for all.</param>
 /// <param name="topics">Follows new topics and partitions.</param>
 /// <param name="groups">Copies the offsets.</param>
-/// <param name="rounds">Holds older offsets back; null before the controller's first round.</param>
-/// <param name="calls">Asks the leaders.</param>
+/// <param name="rounds">Holds an older checkpoint; null before the controller's first round.</param>
+/// <param name="target">This cluster.</param>
 internal sealed class Promotion(
     MirrorImage mirror,
     IReadOnlyList<string> patterns,
     TopicFollower topics,
     GroupFollower groups,
-    OffsetRounds? rounds,
-    MirrorCalls calls,
+    Checkpoints? rounds,
+    ICheckpointTarget target,
     MirrorServices services
 )
 {
@@ -61,11 +60,16 @@ internal sealed class Promotion(
         );
         var promoted = MirrorDecisions.TopicsToPromote(services.Cluster.Image, mirror.Source, patterns);
         var names = promoted.Select(static topic => topic.Name).ToHashSet();
+        var readAtMs = services.NowMs;
+        var starts = await topics.ReadOffsetsAsync(survey.Metadata, promoted, [], SourceLeaders.Earliest, ct);
         var found = await groups.ReadAsync(mirror, survey.Metadata, names, requireStable: true, ct);
-        var ends = await topics.ReadEndsAsync(survey.Metadata, promoted, problems, ct);
-        var reports = await calls.GatherAsync(ct);
+        var ends = await topics.ReadOffsetsAsync(survey.Metadata, promoted, [], SourceLeaders.Latest, ct);
+        var reports = await target.GatherAsync(ct);
+        problems.AddRange(ends.Unknown);
         problems.AddRange(
-            ends.SelectMany(end => Compare(reports[end.Key], end.Value).Select(each => each.For(end.Key.ToString())))
+            ends.Known.SelectMany(end =>
+                Compare(reports[end.Key], end.Value).Select(each => each.For(end.Key.ToString()))
+            )
         );
 
         // The groups must not get ahead of their output, even if the promotion is then forced.
@@ -76,7 +80,9 @@ internal sealed class Promotion(
         else if (problems.Count == 0)
         {
             rounds?.Discard(names);
-            problems.AddRange(await groups.WriteAsync(found, reports, ct));
+            problems.AddRange(
+                await Checkpoints.ApplyAsync(target, new(readAtMs, promoted, starts.Known, found, ends), reports, ct)
+            );
         }
 
         problems.AddRange(found.Problems);
@@ -85,7 +91,7 @@ internal sealed class Promotion(
                 .Groups.Where(static group => !group.IsEmpty)
                 .Select(static group => Problems.GroupActive.For(group.Id))
         );
-        return new(promoted, ends, found.Groups, problems);
+        return new(promoted, ends.Known, found.Groups, problems);
     }
 
     private static IEnumerable<MirrorProblem> Compare(MirrorPartition copy, long sourceEnd) =>

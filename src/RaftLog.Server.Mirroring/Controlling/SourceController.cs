@@ -33,10 +33,13 @@ internal sealed class SourceController(
     private readonly SemaphoreSlim _turn = new(1);
 
     private volatile ControllerFindings? _findings;
-    private OffsetRounds? _offsets;
+    private CheckpointLink? _link;
+    private Checkpoints? _checkpoints;
 
     /// <summary>Null before the first round as controller, and while the mirror is stopped.</summary>
     internal ControllerFindings? Findings => RunningMirror is null ? null : _findings;
+
+    private CheckpointLink Link => _link ??= new(source, _topics, _groups, calls, services);
 
     private MirrorImage? RunningMirror =>
         services.Cluster.IsController
@@ -94,7 +97,7 @@ internal sealed class SourceController(
         {
             return await TakeTurnAsync(
                 () =>
-                    new Promotion(mirror, patterns, _topics, _groups, _offsets, calls, services)
+                    new Promotion(mirror, patterns, _topics, _groups, _checkpoints, Link, services)
                     {
                         IsDryRun = request.DryRun,
                     }.VerifyAsync(either.Token),
@@ -168,12 +171,12 @@ internal sealed class SourceController(
     {
         if (RunningMirror is not { } mirror)
         {
-            (_findings, _offsets) = (null, null);
+            (_findings, _checkpoints) = (null, null);
             return IdleInterval;
         }
 
         var started = services.Time.GetTimestamp();
-        var (offsets, pause) = (_offsets ??= new(_topics, _groups, calls, services), Interval);
+        var (checkpoints, pause) = (_checkpoints ??= new(source.Name, Link, Link), Interval);
         List<MirrorProblem> problems = [];
         try
         {
@@ -183,8 +186,9 @@ internal sealed class SourceController(
                 await TakeTurnAsync(
                     async () =>
                     {
-                        await offsets.RunAsync(mirror, survey.Metadata, ct);
-                        return offsets.Findings;
+                        Link.Round = (mirror, survey.Metadata);
+                        await checkpoints.RunAsync(ct);
+                        return checkpoints.Findings;
                     },
                     ct
                 )
@@ -207,7 +211,14 @@ internal sealed class SourceController(
             return IdleInterval;
         }
 
-        _findings = new(source.Name, problems, offsets.Groups, offsets.CopiedAtMs);
+        _findings = new(
+            source.Name,
+            problems,
+            checkpoints.Groups,
+            checkpoints.GroupsReadAtMs,
+            checkpoints.CompleteAtMs,
+            checkpoints.StartedAtMs
+        );
         _problems.Log(problems);
         return pause;
     }

@@ -17,31 +17,51 @@ internal sealed class TopicFollower(SourceCluster source, MirrorServices service
     private const int TopicsPerDecision = 100;
 
     /// <exception cref="SourceException">The source cannot be read.</exception>
-    internal async Task<TopicSurvey> ReadAsync(MirrorImage mirror, CancellationToken ct, bool withOperations = false)
+    internal async Task<SourceMetadata> ReadMetadataAsync(
+        MirrorImage mirror,
+        CancellationToken ct,
+        bool withOperations = false
+    )
     {
         var metadata = (await source.ReadMetadataAsync(topics: null, ct, withOperations)).RequireClusterOf(mirror);
-        var image = services.Cluster.Image;
 
         // The list omits a topic for lack of an ACL too. Only a request by name tells that from a deletion.
         var unlisted = MirrorDecisions
-            .TopicsToPromote(image, mirror.Source, [])
+            .TopicsToPromote(services.Cluster.Image, mirror.Source, [])
             .Select(static topic => topic.Name)
             .Except(metadata.Topics.Select(static each => each.Name))
             .ToList();
-        if (unlisted.Count > 0)
-            metadata = metadata.With((await source.ReadMetadataAsync(unlisted, ct)).RequireClusterOf(mirror));
+        return unlisted.Count == 0
+            ? metadata
+            : metadata.With((await source.ReadMetadataAsync(unlisted, ct)).RequireClusterOf(mirror));
+    }
+
+    /// <exception cref="SourceException">The source cannot be read.</exception>
+    internal async Task<TopicSurvey> ReadAsync(MirrorImage mirror, CancellationToken ct, bool withOperations = false)
+    {
+        var metadata = await ReadMetadataAsync(mirror, ct, withOperations);
+        var image = services.Cluster.Image;
         var followed = metadata.Topics.Where(each => MirroredTopics.IsFollowed(image, mirror, each.Name)).ToList();
         var configs = await source.ReadConfigsAsync(followed.Select(static each => each.Name), ct);
         var promoted =
             from each in metadata.Topics
             where mirror.Selects(each.Name) && !MirroredTopics.IsFollowed(image, mirror, each.Name)
             select Problems.PromotedNameClash.For(each.Name);
-        var survey = new TopicSurvey(metadata, [], [.. promoted]);
+        var survey = new TopicSurvey(
+            metadata,
+            [],
+            [.. promoted, .. metadata.HasSchemaRegistry ? [Problems.SchemasNotCopied] : Array.Empty<MirrorProblem>()]
+        );
         foreach (var (name, topic) in followed)
         {
             var (error, values) = configs.GetValueOrDefault(name, (ErrorCode.UnknownServerError, []));
             if (error == ErrorCode.None)
-                survey.Topics.Add(new SourceTopic(name, topic.TopicId, topic.Partitions.Count, values));
+                survey.Topics.Add(
+                    new SourceTopic(name, topic.TopicId, topic.Partitions.Count, values)
+                    {
+                        ReplicationFactor = (short)topic.Partitions.Max(static each => each.ReplicaNodes.Count),
+                    }
+                );
             else
                 survey.Problems.Add(SourceException.Describe(error, AclOperation.DescribeConfigs).For(name));
         }
@@ -77,23 +97,28 @@ internal sealed class TopicFollower(SourceCluster source, MirrorServices service
     }
 
     /// <summary>
-    /// Reads the source's high watermarks of mirrored topics, also of the partitions that this cluster still lacks.
-    /// Adds a problem for each that is unknown.
+    /// Reads the source's log start offsets or high watermarks, also of the partitions that this cluster still lacks.
     /// </summary>
-    internal async Task<Dictionary<TopicPartition, long>> ReadEndsAsync(
+    /// <param name="topics">Mirrored topics.</param>
+    /// <param name="uncreated">Further topics of the source.</param>
+    /// <param name="timestamp"><see cref="SourceLeaders.Earliest"/> or <see cref="SourceLeaders.Latest"/>.</param>
+    internal async Task<SourceEnds> ReadOffsetsAsync(
         SourceMetadata metadata,
         List<TopicImage> topics,
-        List<MirrorProblem> problems,
+        IEnumerable<string> uncreated,
+        long timestamp,
         CancellationToken ct
     )
     {
-        List<SourcePartition> partitions = [];
-        foreach (var topic in topics)
+        var (partitions, problems) = (new List<SourcePartition>(), new List<MirrorProblem>());
+        var all = topics
+            .Select(static topic => (topic.Name, Origin: topic.Mirror!, Count: topic.Partitions.Length)) // They are mirrored.
+            .Concat(uncreated.Select(name => (name, new TopicMirror(source.Name, Guid.Empty), 0)));
+        foreach (var (topic, origin, count) in all)
         {
-            var origin = topic.Mirror!; // The topic is mirrored.
-            var count = Math.Max(topic.Partitions.Length, metadata.PartitionCountOf(topic.Name));
-            foreach (var name in Enumerable.Range(0, count).Select(index => new TopicPartition(topic.Name, index)))
+            for (var index = 0; index < Math.Max(count, metadata.PartitionCountOf(topic)); index++)
             {
+                var name = new TopicPartition(topic, index);
                 var (leader, problem) = metadata.FindLeader(name, origin);
                 if (leader is not null)
                     partitions.Add(new(name, origin.SourceTopicId, leader));
@@ -102,13 +127,16 @@ internal sealed class TopicFollower(SourceCluster source, MirrorServices service
             }
         }
 
-        var found = await source.Leaders.ReadEndsAsync(partitions, ct);
-        problems.AddRange(
-            found.Select(static each => each.Value.Problem?.For(each.Key.ToString())).OfType<MirrorProblem>()
+        var found = await source.Leaders.ReadOffsetsAsync(partitions, timestamp, ct);
+        return new(
+            found
+                .Where(static each => each.Value.Problem is null)
+                .ToDictionary(static each => each.Key, static each => each.Value.Offset),
+            [
+                .. problems,
+                .. found.Select(static each => each.Value.Problem?.For(each.Key.ToString())).OfType<MirrorProblem>(),
+            ]
         );
-        return found
-            .Where(static each => each.Value.Problem is null)
-            .ToDictionary(static each => each.Key, static each => each.Value.End);
     }
 
     private static IEnumerable<MirrorProblem> ProblemsOf(FollowedTopic topic)
@@ -117,6 +145,8 @@ internal sealed class TopicFollower(SourceCluster source, MirrorServices service
             yield return Problems.NameClash.For(topic.Name);
         if (topic.Error is { } error)
             yield return Problems.NotCreated(Phrases.WithPeriod(error)).For(topic.Name);
+        if (topic.MissingReplicas > 0)
+            yield return Problems.FewerReplicas.For(topic.Name);
         foreach (var (config, reason) in topic.RejectedConfigs)
             yield return Problems.RejectedConfig(config, reason).For(topic.Name);
     }

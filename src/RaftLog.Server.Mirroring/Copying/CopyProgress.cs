@@ -28,7 +28,7 @@ internal sealed class CopyProgress(long nowMs)
     }
 
     /// <summary>Records a successful fetch, after its batches were appended.</summary>
-    /// <param name="logEnd">The end of the copy.</param>
+    /// <param name="logEnd">The end of the copy's committed records.</param>
     /// <param name="sourceEnd">The high watermark in the response.</param>
     /// <param name="sentAtMs">The time of the request.</param>
     internal void Fetched(long logEnd, long sourceEnd, long sentAtMs)

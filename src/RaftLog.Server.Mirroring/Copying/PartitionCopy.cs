@@ -1,3 +1,4 @@
+using RaftLog.Configs;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
 using RaftLog.Replication.Mirroring;
@@ -69,6 +70,10 @@ internal sealed class PartitionCopy(
 
     internal bool LacksMarkers => Step == CopyStep.Fetch && _markers.IsDueAt(_position);
 
+    /// <summary>An earlier release's controller sends no trims, and a full disk cannot wait for them.</summary>
+    private bool AwaitsCheckpoints =>
+        services.Cluster.Image.FormatLevel >= ClusterFeatures.BranchLevel && local.StorageShortage is null;
+
     private Offset FetchOffset => Offset.Max(_position.End, _sourceStart);
 
     /// <summary>Raising the config does not bring back the tombstones that the source has removed meanwhile.</summary>
@@ -134,10 +139,18 @@ internal sealed class PartitionCopy(
             // A full disk still follows the source's trims, because nothing else frees it.
             : (source, FetchOffset, local.StorageShortage is null ? bytesMax : 1);
 
+    /// <summary>True if the source has records at the offset that was fetched.</summary>
+    internal bool IsBehind(FetchResponse.PartitionData? fetched) =>
+        fetched is { ErrorCode: ErrorCode.None }
+        && (Step == CopyStep.CheckBatch ? _position.LastBatch.LastOffset : FetchOffset).Value < fetched.HighWatermark;
+
     /// <param name="fetched">The partition's part of the response.</param>
     /// <param name="sentAtMs">The time of the request.</param>
     internal Task FetchedAsync(FetchResponse.PartitionData? fetched, long sentAtMs)
     {
+        // A tiered RaftLog source reports no high watermark while it withholds a partition's records.
+        if (fetched is { ErrorCode: ErrorCode.None, HighWatermark: < 0 })
+            return Task.CompletedTask;
         if (fetched is { ErrorCode: ErrorCode.None } && Step == CopyStep.Fetch)
             return AppendAsync(fetched, sentAtMs);
         if (fetched is { ErrorCode: ErrorCode.None })
@@ -236,7 +249,7 @@ internal sealed class PartitionCopy(
     {
         _failures = 0;
         _markers.Observe(_position, fetched);
-        progress.Fetched(_position.End.Value, fetched.HighWatermark, sentAtMs);
+        progress.Fetched(local.Status.HighWatermark.Value, fetched.HighWatermark, sentAtMs);
     }
 
     private string? FindDivergence(FetchedRange range)
@@ -279,7 +292,7 @@ internal sealed class PartitionCopy(
         var isEmptied = FetchOffset > range.End && fetched.HighWatermark == FetchOffset.Value;
         var (end, start) = (
             isEmptied ? FetchOffset : range.End,
-            Offset.Max(_sourceStart, new Offset(fetched.LogStartOffset))
+            before.StartFor(Offset.Max(_sourceStart, new Offset(fetched.LogStartOffset)), AwaitsCheckpoints)
         );
         var isIdle = end == before.End && Offset.Min(start, end) <= before.Start;
 

@@ -175,11 +175,11 @@ internal sealed class SourceCopier(SourceCluster source, CopyMemory memory, Mirr
             let leader = metadata.FindLeader(led.Partition.Name, led.Origin).Leader
             where leader is not null
             select new SourcePartition(led.Partition.Name, led.Origin.SourceTopicId, leader);
-        var ends = await source.Leaders.ReadEndsAsync(partitions, ct);
+        var ends = await source.Leaders.ReadOffsetsAsync(partitions, SourceLeaders.Latest, ct);
         foreach (var led in promoted)
         {
             if (ends.TryGetValue(led.Partition.Name, out var found) && found.Problem is null)
-                ProgressOf(led).Saw(found.End, services.NowMs);
+                ProgressOf(led).Saw(found.Offset, services.NowMs);
         }
     }
 

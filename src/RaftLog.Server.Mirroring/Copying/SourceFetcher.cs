@@ -12,6 +12,7 @@ internal sealed class SourceFetcher : IAsyncDisposable
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
     private readonly FetchSize _size = new();
+    private readonly FetchWait _wait = new();
     private readonly SourceLeaders _leaders;
     private readonly CopyRate _rate;
     private readonly CopyMemory _memory;
@@ -101,6 +102,7 @@ internal sealed class SourceFetcher : IAsyncDisposable
         using var response = await _leaders.FetchAsync(
             copies.ConvertAll(copy => copy.NextFetch(bytesMax)),
             bytesMax,
+            _wait.Ms,
             ct
         );
         if (response.Body.ErrorCode != ErrorCode.None)
@@ -118,6 +120,13 @@ internal sealed class SourceFetcher : IAsyncDisposable
         var throttle = TimeSpan.FromMilliseconds(Math.Max(0, response.Body.ThrottleTimeMs));
         if (throttle > TimeSpan.Zero)
             copies.RemoveAll(copy => RowOf(copy.Source) is null);
+        var behind = copies.FindAll(copy => copy.IsBehind(RowOf(copy.Source)));
+        if (!_wait.Observe(behind.Count > 0, hasRecords: bytes > 0))
+        {
+            behind.ForEach(static copy => copy.Block(Problems.Withheld, isTransient: true));
+            copies.RemoveAll(behind.Contains);
+        }
+
         _round++;
         await _memory.Uncommitted.TakeAsync(bytes, ct);
         var commits = Task.CompletedTask;

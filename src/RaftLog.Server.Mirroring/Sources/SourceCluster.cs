@@ -99,7 +99,10 @@ internal sealed class SourceCluster : IAsyncDisposable
                         value,
                         config.ConfigSource == (sbyte)ConfigSource.TopicOverride
                     );
-                found[result.ResourceName] = (result.ErrorCode, [.. configs]);
+                found[result.ResourceName] = (
+                    result.ErrorCode,
+                    result.ErrorCode == ErrorCode.None ? WithTimestampLimits([.. configs]) : []
+                );
             }
         }
 
@@ -107,15 +110,21 @@ internal sealed class SourceCluster : IAsyncDisposable
     }
 
     internal Task<List<ListGroupsResponse.ListedGroup>> ListGroupsAsync(CancellationToken ct) =>
-        SourceException.TranslateAsync(() =>
-            _calls.ListAsync<ListGroupsRequest, ListGroupsResponse, ListGroupsResponse.ListedGroup>(
+        SourceException.TranslateAsync(async () =>
+        {
+            var groups = await _calls.ListAsync<ListGroupsRequest, ListGroupsResponse, ListGroupsResponse.ListedGroup>(
                 _calls.NewDeadline("Listing groups"),
                 new ListGroupsRequest(),
                 static response => (response.ErrorCode, response.Groups),
                 static group => group.GroupId,
                 ct
-            )
-        );
+            );
+
+            // ListGroups has no state before version 4.
+            foreach (var group in groups.Where(static each => each.GroupState.Length == 0))
+                group.GroupState = await ReadStateAsync(group.GroupId, ct);
+            return groups;
+        });
 
     /// <summary>
     /// True if the user lacks Describe on the cluster. ListGroups then omits the groups that the user may not describe.
@@ -123,10 +132,8 @@ internal sealed class SourceCluster : IAsyncDisposable
     internal async Task<bool> MayHideGroupsAsync(CancellationToken ct)
     {
         // Kafka before 2.8 has no DescribeCluster.
-        var response = await ReadAnyAsync<MetadataRequest, MetadataResponse>(
-            new() { Topics = [], IncludeClusterAuthorizedOperations = true },
-            static _ => ErrorCode.None,
-            ct
+        var response = await SourceException.TranslateAsync(() =>
+            RequestMetadataAsync(new() { Topics = [], IncludeClusterAuthorizedOperations = true }, ct)
         );
         return SourceMetadata.Denies(response.ClusterAuthorizedOperations, AclOperation.Describe);
     }
@@ -170,6 +177,39 @@ internal sealed class SourceCluster : IAsyncDisposable
             ).ToDictionary();
         });
 
+    /// <summary>Returns a share group's start offsets, in the partitions where it has started.</summary>
+    internal Task<Dictionary<TopicPartition, (long Offset, string Metadata)>> ReadStartOffsetsAsync(
+        string groupId,
+        CancellationToken ct
+    ) =>
+        SourceException.TranslateAsync(async () =>
+        {
+            var response = await _calls.ReadCoordinatorAsync<
+                DescribeShareGroupOffsetsRequest,
+                DescribeShareGroupOffsetsResponse
+            >(
+                _calls.NewDeadline($"Reading the offsets of group {groupId}"),
+                new Coordinator(_client, groupId),
+                new() { Groups = [new() { GroupId = groupId }] },
+                static response =>
+                    AdminCalls.FirstProblem(
+                        response.Groups.SelectMany(static group =>
+                            group
+                                .Topics.SelectMany(static topic => topic.Partitions)
+                                .Select(static each => (each.ErrorCode, each.ErrorMessage))
+                                .Prepend((group.ErrorCode, group.ErrorMessage))
+                        )
+                    ),
+                ct
+            );
+            return (
+                from topic in response.Groups.SelectMany(static each => each.Topics)
+                from partition in topic.Partitions
+                where partition.StartOffset >= 0
+                select (new TopicPartition(topic.TopicName, partition.PartitionIndex), (partition.StartOffset, ""))
+            ).ToDictionary();
+        });
+
     internal async Task<List<string>> ListUsersAsync(CancellationToken ct)
     {
         var response = await ReadAnyAsync<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(
@@ -187,6 +227,65 @@ internal sealed class SourceCluster : IAsyncDisposable
         return _client.DisposeAsync();
     }
 
+    /// <summary>Kafka before 3.6 has one config for both limits, and by default accepts any timestamp.</summary>
+    private static ImmutableArray<SourceConfig> WithTimestampLimits(ImmutableArray<SourceConfig> configs)
+    {
+        const string Difference = "message.timestamp.difference.max.ms";
+        if (configs.Any(static each => each.Name == TopicConfigs.MessageTimestampAfterMaxMs))
+            return configs;
+        var limit = configs.FirstOrDefault(
+            static each => each.Name == Difference,
+            new(Difference, $"{long.MaxValue}", false)
+        );
+        return
+        [
+            .. configs.Remove(limit),
+            limit with
+            {
+                Name = TopicConfigs.MessageTimestampBeforeMaxMs,
+            },
+            limit with
+            {
+                Name = TopicConfigs.MessageTimestampAfterMaxMs,
+            },
+        ];
+    }
+
+    private async Task<string> ReadStateAsync(string groupId, CancellationToken ct)
+    {
+        var response = await _calls.ReadCoordinatorAsync<DescribeGroupsRequest, DescribeGroupsResponse>(
+            _calls.NewDeadline($"Describing group {groupId}"),
+            new Coordinator(_client, groupId),
+            new() { Groups = [groupId] },
+            static response =>
+                AdminCalls.FirstProblem(response.Groups.Select(static each => (each.ErrorCode, (string?)null))),
+            ct
+        );
+        return response.Groups is [var group] ? group.GroupState : "";
+    }
+
+    /// <summary>Metadata has no authorized operations before version 8, so the request is repeated without.</summary>
+    private async Task<MetadataResponse> RequestMetadataAsync(MetadataRequest request, CancellationToken ct)
+    {
+        try
+        {
+            using var response = await _client.Probes.RequestAnyAsync<MetadataRequest, MetadataResponse>(
+                _client.Metadata.View,
+                request,
+                ct
+            );
+            return response.Body;
+        }
+        catch (CallFailedException e)
+            when (e.Problem.Code == ErrorCode.InvalidRequest
+                && (request.IncludeTopicAuthorizedOperations || request.IncludeClusterAuthorizedOperations)
+            )
+        {
+            (request.IncludeTopicAuthorizedOperations, request.IncludeClusterAuthorizedOperations) = (false, false);
+            return await RequestMetadataAsync(request, ct);
+        }
+    }
+
     private async Task<SourceMetadata> ProbeMetadataAsync(
         IEnumerable<string>? topics,
         bool withOperations,
@@ -199,15 +298,11 @@ internal sealed class SourceCluster : IAsyncDisposable
             ? new MetadataRequest { Topics = null }
             : ClusterMetadata.RequestFor(topics, mayCreate: false);
         (request.AllowAutoTopicCreation, request.IncludeTopicAuthorizedOperations) = (false, withOperations);
-        using var response = await _client.Probes.RequestAnyAsync<MetadataRequest, MetadataResponse>(
-            _client.Metadata.View,
-            request,
-            ct
-        );
+        var response = await RequestMetadataAsync(request, ct);
 
         // Such a response lists no topics either, which must not look like their deletion.
-        return response.Body.Brokers.Count > 0
-            ? new SourceMetadata(response.Body)
+        return response.Brokers.Count > 0
+            ? new SourceMetadata(response)
             : throw new SourceException(Problems.Unreachable("The source lists no brokers. It may be starting."));
     }
 

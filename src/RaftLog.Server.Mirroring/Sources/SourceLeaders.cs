@@ -27,7 +27,6 @@ internal sealed class SourceLeaders : IDisposable
     /// such fetches rare.
     /// </summary>
     private const int FetchBytesMin = 64 << 10;
-    private const int FetchWaitMsMax = 250;
 
     private readonly ClientCore _client;
 
@@ -41,8 +40,19 @@ internal sealed class SourceLeaders : IDisposable
     internal Task<PooledResponse<FetchResponse>> FetchAsync(
         IReadOnlyList<(SourcePartition Partition, Offset From, int BytesMax)> fetches,
         int bytesMax,
+        int waitMs,
         CancellationToken ct
-    ) => FetchAsync(new FetchRequest { MinBytes = FetchBytesMin, MaxBytes = bytesMax }, fetches, ct);
+    ) =>
+        FetchAsync(
+            new FetchRequest
+            {
+                MinBytes = FetchBytesMin,
+                MaxBytes = bytesMax,
+                MaxWaitMs = waitMs,
+            },
+            fetches,
+            ct
+        );
 
     /// <summary>Fetches one batch with <c>read_committed</c>.</summary>
     internal Task<PooledResponse<FetchResponse>> FetchCommittedAsync(
@@ -55,6 +65,7 @@ internal sealed class SourceLeaders : IDisposable
             {
                 MinBytes = 1,
                 MaxBytes = 1,
+                MaxWaitMs = FetchWait.MsMax,
                 IsolationLevel = ReadCommitted,
             },
             [(partition, from, 1)],
@@ -121,10 +132,11 @@ internal sealed class SourceLeaders : IDisposable
     }
 
     /// <summary>
-    /// Reads the high watermarks of partitions with any leaders. Reports a failure for each partition.
+    /// Calls <see cref="ListOffsetsAsync"/> for partitions with any leaders. Reports a failure for each partition.
     /// </summary>
-    internal async Task<Dictionary<TopicPartition, (long End, MirrorProblem? Problem)>> ReadEndsAsync(
+    internal async Task<Dictionary<TopicPartition, (long Offset, MirrorProblem? Problem)>> ReadOffsetsAsync(
         IEnumerable<SourcePartition> partitions,
+        long timestamp,
         CancellationToken ct
     )
     {
@@ -137,7 +149,7 @@ internal sealed class SourceLeaders : IDisposable
         {
             try
             {
-                var rows = await ListOffsetsAsync(led, Latest, ct);
+                var rows = await ListOffsetsAsync(led, timestamp, ct);
                 return led.ConvertAll(each => (each.Name, EndOf(rows.GetValueOrDefault(each.Name))));
             }
             catch (SourceException e)
@@ -161,7 +173,6 @@ internal sealed class SourceLeaders : IDisposable
     ) =>
         SourceException.TranslateAsync(async () =>
         {
-            request.MaxWaitMs = FetchWaitMsMax;
             foreach (var (partition, from, partitionBytesMax) in fetches)
             {
                 if (request.Topics is not [.., var last] || last.Topic != partition.Name.Topic)

@@ -37,6 +37,10 @@ internal sealed class SourceMetadata(MetadataResponse response)
         orderby each.Key
         select (each.Key, each.Value);
 
+    /// <summary>True if the source has the topic of RaftLog's registry, or of Confluent's.</summary>
+    internal bool HasSchemaRegistry =>
+        ((string[])[TopicNames.Schemas, "_schemas"]).Any(name => PartitionCountOf(name) > 0);
+
     /// <summary>The partitions of the offsets topic that have no leader. No broker lists their groups.</summary>
     internal IEnumerable<TopicPartition> OfflineCoordinators =>
         from each in _partitions

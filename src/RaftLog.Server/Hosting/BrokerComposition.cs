@@ -112,7 +112,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         );
         var connections = _connections = CreateConnections(node, handlers, metrics, loggers);
         _authorizer = handlers.Authorizer;
-        _mirrors = CreateMirrors(node, member.Metadata, _groups, metrics, loggers);
+        _mirrors = CreateMirrors(node, member.Metadata, _groups, shares, metrics, loggers);
         _apiServices = CreateAdminApi(node, member, handlers, connections.Apis, highWatermarks, metrics);
         metrics.Health.ReadFrom(new HealthSampler(_apiServices).SampleAsync);
         if (!node.IsStandalone)
@@ -353,6 +353,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         BrokerNode node,
         ClusterMetadata cluster,
         GroupCoordinator groups,
+        ShareStateService shares,
         BrokerMetrics metrics,
         ILoggerFactory loggers
     )
@@ -373,7 +374,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Calendar = node.Calendar,
             Logger = loggers.CreateLogger(MirrorLog.Category),
         };
-        var mirrors = new MirrorService(node.Options.MirrorSources, groups, node.PeerCalls, services);
+        var mirrors = new MirrorService(node.Options.MirrorSources, groups, shares, node.PeerCalls, services);
         mirrors.Register(node.Calls);
         metrics.Mirrors.ReadFrom(mirrors.Sample);
         return mirrors;

@@ -38,6 +38,17 @@ public class MirrorProblemTests
     }
 
     [Fact]
+    public async Task The_check_warns_of_a_copy_with_fewer_replicas()
+    {
+        await using var pair = await MirrorPair.StartAsync(sourceBrokers: 3);
+        await pair.CreateAsync("orders", records: 1, configs: "-r 2");
+
+        var check = await pair.AtTarget.DoAsync("mirror check kafka -o json");
+
+        Assert.Contains("fewerReplicas", MirrorPair.CodesOf(check.Item));
+    }
+
+    [Fact]
     public async Task A_mirror_that_is_started_again_warns_of_its_promoted_topics()
     {
         await using var pair = await MirrorPair.StartAsync();

@@ -110,6 +110,25 @@ public class MirrorDecisionsTests
     }
 
     [Fact]
+    public void A_copy_has_the_replicas_of_its_source_as_far_as_the_brokers_allow()
+    {
+        Start();
+        _controller.Run(
+            _controller.Machine.DecideRegisterBroker(
+                Controller.Broker(2) with
+                {
+                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
+                }
+            )
+        );
+
+        var result = Follow(Orders with { ReplicationFactor = 3 });
+
+        Assert.Equal(2, _controller.Topic("orders").Partitions[0].Replicas.Length);
+        Assert.Equal(1, result.MissingReplicas);
+    }
+
+    [Fact]
     public void A_snapshot_keeps_mirrors_and_origins()
     {
         Start();

@@ -108,6 +108,7 @@ export interface Mirror {
     lagMs: number | null;
     groups: number | null;
     groupsCopiedAt: number | null;
+    checkpointAt: number | null;
     topics: MirrorTopic[];
     problems: MirrorProblem[];
 }

@@ -53,6 +53,7 @@ function sectionOf(mirror: Mirror, list: Items<Mirror>) {
             ['Source', mirror.source],
             ['Lag', count(mirror.lag), 'records'],
             ['Behind', duration(mirror.lagMs)],
+            ['Checkpoint', mirror.checkpointAt === null ? 'none' : ago(mirror.checkpointAt), 'a failover repeats later work'],
             ['Groups', count(mirror.groups), mirror.groupsCopiedAt === null ? nothing : `copied ${ago(mirror.groupsCopiedAt)}`],
         ),
         mirror.problems.map(noticeOf),

@@ -57,15 +57,26 @@ public sealed class MirroredTopics(
             Name = source.Name,
             Id = newId(),
             Partitions = source.Partitions,
-            ReplicationFactor = mirror.ReplicationFactor,
+            ReplicationFactor = mirror.ReplicationFactor > 0 ? mirror.ReplicationFactor : FactorFor(source),
             Configs = [.. configs.Select(static config => KeyValuePair.Create(config.Name, config.Value))],
         };
         var (records, results) = new TopicCreation(_image, lookup, _capacity).Decide([topic], validateOnly: false);
         if (results[0].Error != ErrorCode.None)
             return new(source.Name) { Error = results[0].Message };
         Append([.. records, new SetTopicMirrorRecord(topic.Id, new TopicMirror(mirror.Source, source.Id))]);
-        return new(source.Name) { RejectedConfigs = rejected };
+        return new(source.Name)
+        {
+            RejectedConfigs = rejected,
+            MissingReplicas = source.ReplicationFactor - topic.ReplicationFactor,
+        };
     }
+
+    /// <summary>Keeps the source's factor as far as the brokers allow, but not below this cluster's default.</summary>
+    private short FactorFor(SourceTopic source) =>
+        Math.Max(
+            lookup.BrokerSettings(_image).DefaultReplicationFactor,
+            (short)Math.Min(source.ReplicationFactor, _image.Brokers.Count)
+        );
 
     private FollowedTopic Update(TopicImage topic, SourceTopic source)
     {
