@@ -37,7 +37,7 @@ internal sealed class ContinuousIntegration
         run.Seeds(arguments, first);
         run.ReplaySeeds(arguments, first);
         run.Model(ModelRun.Backups, RegressionSeeds.Backups, arguments, first);
-        run.Model(ModelRun.Branches, [], arguments, first);
+        run.Model(ModelRun.Branches, RegressionSeeds.Branches, arguments, first);
         run.SearchScope(arguments);
         var (isGood, summary) = ScopeRun.SearchElections(arguments);
         run.Check("elections", isGood, summary);

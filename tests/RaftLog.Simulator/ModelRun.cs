@@ -42,6 +42,7 @@ internal sealed record ModelRun(string Command, Func<ulong, TextWriter?, Outcome
                 "transaction fenced",
                 "queue without state",
                 "redrive reset",
+                "promotion",
             ]
         );
 

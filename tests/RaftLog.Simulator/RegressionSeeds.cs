@@ -100,6 +100,13 @@ internal static class RegressionSeeds
         (8318805647000395, 20_000),
     ];
 
+    /// <summary>Seeds of the <c>branches</c> command.</summary>
+    internal static IReadOnlyList<ulong> Branches { get; } =
+    [
+        // A restore gives a queue the state of a manifest whose records an unclean election has lost.
+        743155945,
+    ];
+
     /// <summary>Seeds of the <c>backups</c> command.</summary>
     internal static IReadOnlyList<ulong> Backups { get; } =
     [

@@ -16,6 +16,7 @@ internal sealed partial class BranchModel
     // The folders of the lost clusters, and each topic id that the input has had.
     private readonly List<string> _folders = [];
     private readonly List<Guid> _inputIds = [];
+    private ModelStandby? _standby;
 
     private void Incident()
     {
@@ -34,8 +35,54 @@ internal sealed partial class BranchModel
             RollBack,
             DeleteInput,
         ];
-        if (Pick(kinds)())
+        // A standby would diverge from any other incident.
+        if (_standby is null ? Pick(kinds)() : Promote(_standby))
             _incidents++;
+    }
+
+    private void Mirror()
+    {
+        if (!_site.HasInput)
+            return;
+        Step("mirror");
+
+        // The source's groups must be on its current branches, as they are soon after an incident.
+        if (_standby is null)
+            CheckRecords();
+        _site.ForgetOldMetadata();
+        (_standby ??= new(_site, _processors, _random.Fork(), Work)).Step();
+
+        void Work()
+        {
+            for (var steps = _random.Next(4); steps > 0; steps--)
+                Pick<Action>([
+                    Produce,
+                    () => Process(Pick(_processors)),
+                    () => Process(Pick(_processors)),
+                    _trims ? Trim : Produce,
+                ])();
+        }
+    }
+
+    /// <summary>Loses the cluster, and promotes its standby by force.</summary>
+    private bool Promote(ModelStandby standby)
+    {
+        if (!standby.HasCheckpoint)
+            return false;
+        Step("promotion");
+        standby.Promote();
+        LoseCluster();
+        Array.ForEach(_processors, static each => each.Stop());
+        _site.Start(standby.Site.Cluster.Stop());
+        _site.Loop.Pass(TimeSpan.FromSeconds(2), slack: TimeSpan.Zero);
+        _site.BackUp();
+
+        // The standby has no schemas, and its topics are unrelated to those in the earlier backups.
+        _registry.Forget();
+        _folders.Clear();
+        _offlineBackups.Clear();
+        _standby = null;
+        return true;
     }
 
     /// <summary>Keeps a partition's files as they are now, like a follower that falls behind.</summary>

@@ -1,4 +1,3 @@
-using RaftLog.Coordination.Metadata;
 using RaftLog.Simulation;
 using RaftLog.Simulator.Backups;
 
@@ -22,6 +21,7 @@ internal sealed partial class BranchModel
     private readonly ModelConsumer[] _consumers;
     private readonly ModelRegistry _registry;
     private readonly bool _trims;
+    private readonly bool _mirrors;
 
     // The committed offsets when they were last checked, unless an incident has happened since.
     private readonly Dictionary<(string Group, int Partition), long> _offsets = [];
@@ -39,7 +39,7 @@ internal sealed partial class BranchModel
             new ModelQueue(_site, "dlq.queue", rejects: _random.Chance(0.5)),
             new ModelRedrive(_site, "mailers.redrive"),
         ];
-        (_registry, _trims) = (new ModelRegistry(_site), _random.Chance(0.5));
+        (_registry, _trims, _mirrors) = (new ModelRegistry(_site), _random.Chance(0.5), _random.Chance(0.4));
     }
 
     internal static Outcome Run(ulong seed, TextWriter? trace = null)
@@ -77,6 +77,7 @@ internal sealed partial class BranchModel
             (_trims ? 3 : 0, Trim),
             (6, CopyReplica),
             (6, Incident),
+            (_mirrors ? 25 : 0, Mirror),
         ];
         Action[] steps = [.. kinds.SelectMany(static each => Enumerable.Repeat(each.Step, each.Weight))];
         CreateTopics();
@@ -98,10 +99,7 @@ internal sealed partial class BranchModel
 
     private void CreateTopics()
     {
-        foreach (var name in new[] { TopicNames.ConsumerOffsets, TopicNames.Schemas })
-            _site.Decide(machine =>
-                machine.DecideCreateInternalTopic(name, _site.Cluster.Broker.Metadata.NewTopicId(), 1)
-            );
+        _site.CreateInternalTopics();
         foreach (var processor in _processors)
             _site.CreateTopic(processor.Name, partitions: 1);
         CreateInput();

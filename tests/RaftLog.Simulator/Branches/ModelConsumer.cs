@@ -66,7 +66,16 @@ internal sealed class ModelConsumer(ModelSite site, string group)
             Topics = [new() { Name = topic.Name, TopicId = topic.Id }],
         };
         foreach (var (partition, (offset, metadata)) in offsets.Where(each => each.Key < topic.Partitions.Length))
-            request.Topics[0].Partitions.Add(new() { PartitionIndex = partition, CommittedOffset = offset, CommittedMetadata = metadata });
+            request
+                .Topics[0]
+                .Partitions.Add(
+                    new()
+                    {
+                        PartitionIndex = partition,
+                        CommittedOffset = offset,
+                        CommittedMetadata = metadata,
+                    }
+                );
         var response = site.Coordinator.Call<OffsetCommitResponse>(
             (machine, caller, now) =>
                 producer is null
@@ -81,7 +90,7 @@ internal sealed class ModelConsumer(ModelSite site, string group)
     }
 
     /// <summary>Returns -1 if the group has no offset, and null if the request must be repeated.</summary>
-    internal (long Offset, string? Metadata)? FetchOffset(int partition)
+    internal (long Offset, string? Metadata)? FetchOffset(int partition, bool requireStable = true)
     {
         var request = new OffsetFetchRequest.Group
         {
@@ -89,9 +98,11 @@ internal sealed class ModelConsumer(ModelSite site, string group)
             Topics = [new() { Name = ModelSite.Input, PartitionIndexes = [partition] }],
         };
         var response = site.Coordinator.Call<OffsetFetchResponse.Group>(
-            (machine, caller, _) => machine.DecideOffsetFetch(caller, request, requireStable: true)
+            (machine, caller, _) => machine.DecideOffsetFetch(caller, request, requireStable)
         );
-        return response.Topics is [{ Partitions: [{ ErrorCode: ErrorCode.None } row] }] ? (row.CommittedOffset, row.Metadata) : null;
+        return response.Topics is [{ Partitions: [{ ErrorCode: ErrorCode.None } row] }]
+            ? (row.CommittedOffset, row.Metadata)
+            : null;
     }
 
     /// <summary>Gives the group its first offsets in a new topic, so that it must receive all its records.</summary>

@@ -27,6 +27,8 @@ internal sealed class ModelLog(ModelCluster cluster, Partition partition) : IPro
 
     internal long StableEnd => partition.Status.LastStableOffset.Value;
 
+    internal long End => partition.Status.HighWatermark.Value;
+
     public void Produced(int slot, in ProduceOutcome outcome) => _outcome = outcome;
 
     public bool IsAwaited(int slot) => true;
@@ -59,9 +61,7 @@ internal sealed class ModelLog(ModelCluster cluster, Partition partition) : IPro
     internal void Append(IReadOnlyList<(byte[] Key, byte[]? Value)> records) => Invariant.Check(TryAppend(records));
 
     internal void AppendMarker(TransactionMarker marker, MarkerKind kind) =>
-        Invariant.Check(
-            Await(() => partition.AppendMarker(marker, kind, this, 0)).Status == ProduceStatus.Ok
-        );
+        Invariant.Check(Await(() => partition.AppendMarker(marker, kind, this, 0)).Status == ProduceStatus.Ok);
 
     /// <summary>Reads every record and marker, as a coordinator does.</summary>
     internal List<LoggedRecord> ReadAll() => Read(Start, onlyCommitted: false);
@@ -95,23 +95,43 @@ internal sealed class ModelLog(ModelCluster cluster, Partition partition) : IPro
         return found;
     }
 
+    /// <summary>Reads as one fetch of a mirror does.</summary>
+    internal (List<byte[]> Batches, Offset End) ReadBatches(long from)
+    {
+        if (from >= End)
+            return ([], new Offset(from));
+        using var batches = Fetch(new Offset(from), onlyCommitted: false).Batches!; // Fetch has checked it.
+        return (
+            [
+                .. batches
+                    .Batches.ToArray()
+                    .Where(static batch => new RecordBatchHeader(batch.Span).RecordsCount > 0)
+                    .Select(static batch => batch.ToArray()),
+            ],
+            batches.EndOffset
+        );
+    }
+
+    private PartitionRead Fetch(Offset from, bool onlyCommitted)
+    {
+        var read = cluster.Broker.Await(() =>
+            partition.ReadFromDisk(from, 1 << 20, atLeastOne: true, onlyCommitted)
+                is { Status: not ReadStatus.Remote } local
+                ? Task.FromResult(local)
+                : partition.Tiering.ReadAsync(from, 1 << 20, atLeastOne: true, onlyCommitted)
+        );
+        return read.Batches is null
+            ? throw new ViolationException("RecordsStay", $"{partition.Name} at {from}: {read.Status}")
+            : read;
+    }
+
     private List<LoggedRecord> Read(long from, bool onlyCommitted)
     {
         List<LoggedRecord> found = [];
-        for (
-            var next = new Offset(from);
-            next.Value < (onlyCommitted ? StableEnd : partition.Status.HighWatermark.Value);
-
-        )
+        for (var next = new Offset(from); next.Value < (onlyCommitted ? StableEnd : End); )
         {
-            var read = cluster.Broker.Await(() =>
-                partition.ReadFromDisk(next, 1 << 20, atLeastOne: true, onlyCommitted)
-                    is { Status: not ReadStatus.Remote } local
-                    ? Task.FromResult(local)
-                    : partition.Tiering.ReadAsync(next, 1 << 20, atLeastOne: true, onlyCommitted)
-            );
-            using var batches = read.Batches
-                ?? throw new ViolationException("RecordsStay", $"{partition.Name} at {next}: {read.Status}");
+            var read = Fetch(next, onlyCommitted);
+            using var batches = read.Batches!; // Fetch has checked it.
             var aborted = onlyCommitted ? read.ListAborted().ToList() : [];
             foreach (var record in batches.Batches.ToArray().SelectMany(static batch => Parse(batch.Span)))
             {

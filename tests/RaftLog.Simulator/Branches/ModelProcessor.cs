@@ -32,6 +32,11 @@ internal abstract class ModelProcessor(ModelSite site, string name)
     /// <summary>Returns the offset below which the group has finished its input.</summary>
     internal abstract long PositionIn(int partition);
 
+    /// <summary>Returns the positions that a mirror would read.</summary>
+    internal abstract Dictionary<TopicPartition, (long Offset, string Metadata)> ReadPositions(
+        List<TopicPartition> partitions
+    );
+
     /// <summary>Takes the steps that an earlier <see cref="Step"/> has left.</summary>
     internal virtual void Finish() { }
 

@@ -1,4 +1,5 @@
 using RaftLog.Configs;
+using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Share;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -10,8 +11,8 @@ using RaftLog.Simulator.Backups;
 namespace RaftLog.Simulator.Branches;
 
 /// <summary>
-/// A share group with the default <c>latest</c>, on the real coordinator and delivery state. Its worker accepts a record
-/// after writing its output, or rejects it, so that the output is a dead letter.
+/// A share group with the default <c>latest</c>, on the real coordinator and delivery state. Its worker accepts a
+/// record after writing its output, or rejects it, so that the output is a dead letter.
 /// </summary>
 /// <param name="site">The clusters.</param>
 /// <param name="name">The group.</param>
@@ -55,14 +56,7 @@ internal sealed class ModelQueue(ModelSite site, string name, bool rejects) : Mo
 
     internal override void StartAtZero()
     {
-        var group = new ConfigResource(ConfigResourceType.Group, Name);
-        var altered = Site.Decide(machine =>
-            machine.DecideAlterConfigs(
-                [new(group, [new(GroupConfigs.DeadLetterTopic, rejects ? Name : "")])],
-                validateOnly: false
-            )
-        );
-        Invariant.Check(altered[0].Error == ErrorCode.None);
+        Configure(Site);
         Join();
         foreach (var log in Site.Logs(ModelSite.Input))
             Await(done => log.Partition.Shares.Reset(Name, expectedEpoch: 0, Offset.Zero, done));
@@ -70,6 +64,40 @@ internal sealed class ModelQueue(ModelSite site, string name, bool rejects) : Mo
 
     internal override long PositionIn(int partition) =>
         ProgressIn(Site.Logs(ModelSite.Input)[partition])?.StartOffset.Value ?? 0;
+
+    internal override Dictionary<TopicPartition, (long Offset, string Metadata)> ReadPositions(
+        List<TopicPartition> partitions
+    )
+    {
+        Join();
+        return (
+            from partition in partitions
+            let progress = ProgressIn(Site.Logs(partition.Topic)[partition.Partition])
+            where progress is not null
+            select (partition, (progress.StartOffset.Value, ""))
+        ).ToDictionary();
+    }
+
+    /// <summary>Sets the group's start offsets in a standby, as a reset does.</summary>
+    internal void CopyStarts(ModelSite standby, List<MirroredOffset> starts)
+    {
+        Configure(standby);
+        standby.Cluster.Broker.ServeShareGroups(this);
+        foreach (var start in starts)
+        {
+            var (log, topic) = (
+                standby.Logs(start.Topic)[start.Partition],
+                standby.Cluster.Image.TopicsById[start.TopicId]
+            );
+            standby.Coordinator.Call<ShareGroupView>(
+                (machine, caller, _) => machine.Shares.DecideReset(caller, Name, [topic])
+            );
+            Await(
+                done => log.Partition.Shares.Reset(Name, ProgressIn(log)?.Epoch ?? 0, new Offset(start.Offset), done),
+                standby
+            );
+        }
+    }
 
     internal override void Finish()
     {
@@ -91,6 +119,9 @@ internal sealed class ModelQueue(ModelSite site, string name, bool rejects) : Mo
 
     private ShareProgress? ProgressIn(ModelLog log) =>
         log.Partition.Shares.Progress.FirstOrDefault(each => each.GroupId == Name);
+
+    private void Configure(ModelSite site) =>
+        site.SetConfig(new(ConfigResourceType.Group, Name), GroupConfigs.DeadLetterTopic, rejects ? Name : "");
 
     private void Join()
     {
@@ -146,8 +177,8 @@ internal sealed class ModelQueue(ModelSite site, string name, bool rejects) : Mo
         Await(done => log.Partition.Shares.Reset(Name, expectedEpoch: 0, new(start < 0 ? log.StableEnd : start), done));
     }
 
-    private ShareResult Await(Action<Action<ShareResult>> start) =>
-        Site.Cluster.Broker.Await(() =>
+    private ShareResult Await(Action<Action<ShareResult>> start, ModelSite? site = null) =>
+        (site ?? Site).Cluster.Broker.Await(() =>
         {
             var result = new TaskCompletionSource<ShareResult>();
             start(result.SetResult);

@@ -8,6 +8,8 @@ internal sealed class ModelRegistry(ModelSite site)
 {
     private readonly HashSet<int> _assigned = [];
 
+    internal void Forget() => _assigned.Clear();
+
     internal void Register()
     {
         // The registry skips lost ids by the time that has passed.

@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
 using RaftLog.Replication.Tiering;
 using RaftLog.Server.Cluster.Backup;
 using RaftLog.Simulation;
@@ -21,17 +23,28 @@ internal sealed class ModelSite
     private int _clusters;
     private int _tokens;
 
+    /// <summary>Nothing expires during a run. The backup model checks the deletion of objects.</summary>
     internal ModelSite(EventLoop loop, DeterministicRandom random)
+        : this(
+            new Bucket(
+                loop,
+                new RemoteStorageOptions
+                {
+                    DeleteDelay = TimeSpan.FromHours(12),
+                    UploadInterval = TimeSpan.FromMinutes(1),
+                }
+            ),
+            random
+        ) { }
+
+    private ModelSite(Bucket bucket, DeterministicRandom random)
     {
-        // Nothing expires during a run. The backup model checks the deletion of objects.
-        var options = new RemoteStorageOptions
-        {
-            DeleteDelay = TimeSpan.FromHours(12),
-            UploadInterval = TimeSpan.FromMinutes(1),
-        };
-        (_bucket, _random) = (new Bucket(loop, options), random);
+        (_bucket, _random) = (bucket, random);
         Start(ModelCluster.NewDisk(random.NextUInt64()));
     }
+
+    internal static ImmutableArray<KeyValuePair<string, string?>> Configs { get; } =
+    [new(TopicConfigs.RemoteStorageEnable, "true"), new(TopicConfigs.RetentionMs, "-1")];
 
     internal ModelCluster Cluster { get; private set; } = null!; // Set by Start.
 
@@ -79,10 +92,28 @@ internal sealed class ModelSite
             Id = Cluster.Broker.Metadata.NewTopicId(),
             Partitions = partitions,
             ReplicationFactor = 1,
-            Configs = [new(TopicConfigs.RemoteStorageEnable, "true"), new(TopicConfigs.RetentionMs, "-1")],
+            Configs = Configs,
         };
         Decide(machine => machine.DecideCreateTopics([topic], validateOnly: false));
     }
+
+    internal void CreateInternalTopics()
+    {
+        foreach (var name in new[] { TopicNames.ConsumerOffsets, TopicNames.Schemas })
+            Decide(machine => machine.DecideCreateInternalTopic(name, Cluster.Broker.Metadata.NewTopicId(), 1));
+    }
+
+    internal void SetConfig(ConfigResource resource, string name, string value)
+    {
+        ResourceAlterations change = new(resource, [new(ConfigOperation.Set, name, value)]);
+        Invariant.Check(
+            Decide(machine => machine.DecideIncrementalAlterConfigs([change], validateOnly: false))[0].Error
+                == ErrorCode.None
+        );
+    }
+
+    /// <summary>Starts an empty cluster beside this one.</summary>
+    internal ModelSite NewSite() => new(_bucket, _random.Fork());
 
     internal void BackUp()
     {

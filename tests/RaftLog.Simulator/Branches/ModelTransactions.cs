@@ -38,7 +38,7 @@ internal sealed class ModelTransactions(ModelSite site, string id)
         return true;
     }
 
-    /// <summary>Continues from an earlier record, as after an unclean election of the coordinator's partition.</summary>
+    /// <summary>Continues from an earlier record, as after an unclean election of the coordinator's log.</summary>
     internal void LoseRecords(int count)
     {
         // Markers that are lost with their decision leave a hanging transaction, as in Kafka.

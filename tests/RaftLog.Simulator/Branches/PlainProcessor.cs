@@ -17,5 +17,15 @@ internal class PlainProcessor(ModelSite site, string name) : ModelProcessor(site
 
     internal override long PositionIn(int partition) => Consumer.FetchOffset(partition)?.Offset ?? 0;
 
+    internal override Dictionary<TopicPartition, (long Offset, string Metadata)> ReadPositions(
+        List<TopicPartition> partitions
+    ) =>
+        (
+            from partition in partitions
+            let committed = Consumer.FetchOffset(partition.Partition, requireStable: false)
+            where committed?.Offset >= 0
+            select (partition, (committed.Value.Offset, committed.Value.Metadata ?? ""))
+        ).ToDictionary();
+
     internal override void Stop() => Consumer.Stop();
 }
