@@ -143,6 +143,9 @@ public static class BrokerConfigs
     /// <summary><c>replica.selector.class</c></summary>
     public const string ReplicaSelectorClass = "replica.selector.class";
 
+    /// <summary><c>allow.everyone.if.no.acl.found</c></summary>
+    public const string AllowEveryoneIfNoAclFound = "allow.everyone.if.no.acl.found";
+
     /// <summary><c>authorizer.class.name</c></summary>
     public const string AuthorizerClassName = "authorizer.class.name";
 
@@ -309,6 +312,7 @@ public static class BrokerConfigs
                 "",
                 "The Kafka authorizer class equivalent to security.authorizer in broker.yaml; empty when authorization is disabled."
             ),
+            Boolean(AllowEveryoneIfNoAclFound, false, "Whether a resource without ACLs is open to all clients."),
             List(SaslEnabledMechanisms, "", "The SASL mechanisms clients may authenticate with."),
             Text(SslClientAuth, "none", "Whether clients must present a certificate.", "required", "requested", "none"),
         ];

@@ -61,6 +61,8 @@ internal static class EffectiveBrokerConfigs
             pairs[BrokerConfigs.MaxConnectionsPerIp] = Text(perIp);
         if (options.Security.Authorizer != AuthorizerKind.None)
             pairs[BrokerConfigs.AuthorizerClassName] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+        if (options.Security.AllowEveryoneIfNoAcl)
+            pairs[BrokerConfigs.AllowEveryoneIfNoAclFound] = "true";
         foreach (var (name, value) in BalancerConfigsOf(options.Cluster.Balancer))
             pairs[name] = value;
         if (options.Tiering.Url is not null)

@@ -234,7 +234,7 @@ internal sealed class KafkaVariables
             return;
         _overrides.Apply("security.authorizer", "acl", authorizer.Origin);
         Set("security.superUsers", "super.users");
-        Set("security.allowEveryoneIfNoAcl", "allow.everyone.if.no.acl.found");
+        Set("security.allowEveryoneIfNoAcl", BrokerConfigs.AllowEveryoneIfNoAclFound);
     }
 
     /// <summary>

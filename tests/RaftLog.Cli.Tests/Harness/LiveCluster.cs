@@ -36,6 +36,7 @@ public sealed class LiveCluster : IAsyncLifetime
     private TimeSpan? _uploadInterval;
     private TimeSpan? _stableAfter;
     private int _formatLevel = ClusterFeatures.FormatLevelMax;
+    private bool _allowsEveryoneIfNoAcl;
 
     internal TestCluster Cluster { get; private set; } = null!;
 
@@ -67,7 +68,8 @@ public sealed class LiveCluster : IAsyncLifetime
         TimeSpan? uploadInterval = null,
         TimeSpan? stableAfter = null,
         LiveCluster? mirrorSource = null,
-        int formatLevel = ClusterFeatures.FormatLevelMax
+        int formatLevel = ClusterFeatures.FormatLevelMax,
+        bool allowsEveryoneIfNoAcl = false
     )
     {
         var live = new LiveCluster
@@ -77,6 +79,7 @@ public sealed class LiveCluster : IAsyncLifetime
             _uploadInterval = uploadInterval,
             _stableAfter = stableAfter,
             _formatLevel = formatLevel,
+            _allowsEveryoneIfNoAcl = allowsEveryoneIfNoAcl,
             Store = store,
             MirrorSource = mirrorSource,
         };
@@ -190,6 +193,7 @@ public sealed class LiveCluster : IAsyncLifetime
         options.Security = new SecurityOptions
         {
             Authorizer = AuthorizerKind.Acl,
+            AllowEveryoneIfNoAcl = _allowsEveryoneIfNoAcl,
             Administrator = { Name = User, Password = Password },
         };
         options.Admin.TokenFile = tokenFile;

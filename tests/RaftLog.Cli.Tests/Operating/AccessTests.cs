@@ -29,6 +29,19 @@ public class AccessTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task The_first_wildcard_ACL_of_an_open_cluster_warns()
+    {
+        await using var open = await LiveCluster.StartAsync(1, allowsEveryoneIfNoAcl: true);
+        var shell = open.Administrator();
+
+        var first = await shell.DoAsync("acl add --user alice --operation read --topic *");
+        var second = await shell.DoAsync("acl add --user bob --operation read --topic *");
+
+        Assert.Contains("the first ACL for every topic locks out", first.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("locks out", second.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task List_shows_applicable_ACLs_and_remove_deletes_only_exact_matches()
     {
         var scene = new CliScenario(live);
