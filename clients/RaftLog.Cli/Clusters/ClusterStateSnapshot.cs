@@ -28,7 +28,11 @@ internal sealed record ClusterStateSnapshot(
     /// <summary>The live status, already applied to the topics; null if the cluster does not report it.</summary>
     internal StatusReport? Status { get; init; }
 
-    internal int? Controller => Quorum?.Leader ?? Status?.Controller;
+    /// <summary>True if the brokers lack DescribeQuorum. Their metadata then names the real controller.</summary>
+    internal bool UsesZooKeeper { get; init; }
+
+    internal int? Controller =>
+        UsesZooKeeper && Cluster.Controller >= 0 ? Cluster.Controller : Quorum?.Leader ?? Status?.Controller;
 
     internal int? BrokerInMaintenance => Status?.Brokers.FirstOrDefault(static broker => broker.IsInMaintenance)?.Id;
 
@@ -81,9 +85,8 @@ internal sealed record ClusterStateSnapshot(
 
         // Do not wait for responses that cannot come.
         var mayHaveController = status?.HasMetadataQuorum != false;
-        var quorum = mayHaveController
-            ? TryQueryAsync(end => HedgedRead.RunAsync(admin.DescribeQuorumAsync, end), ct)
-            : Task.FromResult<QuorumDescription?>(null);
+        var usesZooKeeper = false;
+        var quorum = mayHaveController ? ReadQuorumAsync() : Task.FromResult<QuorumDescription?>(null);
         var moves = mayHaveController
             ? TryQueryAsync(end => HedgedRead.RunAsync(admin.ListReassignmentsAsync, end), ct)
             : Task.FromResult<IReadOnlyDictionary<TopicPartition, Reassignment>?>(null);
@@ -117,7 +120,21 @@ internal sealed record ClusterStateSnapshot(
         )
         {
             Status = status,
+            UsesZooKeeper = usesZooKeeper,
         };
+
+        async Task<QuorumDescription?> ReadQuorumAsync()
+        {
+            try
+            {
+                return await TryQueryAsync(end => HedgedRead.RunAsync(admin.DescribeQuorumAsync, end), ct);
+            }
+            catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnsupportedVersion)
+            {
+                usesZooKeeper = true;
+                return null;
+            }
+        }
     }
 
     /// <summary>True if the broker is fenced, or the other brokers cannot reach it.</summary>
