@@ -19,6 +19,12 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
     {
         foreach (var name in wanted.Keys.Except(current.Keys))
             WarnOfMismatch($"user {name}", AccessRules.ProblemWithUser(name));
+
+        // The bootstrap administrator is not listed as a user.
+        if (client.Options.Sasl?.Username is { } self && wanted.ContainsKey(self) && !current.ContainsKey(self))
+            run.Terminal.WriteLines(
+                $"Warning: user {self} has the name with which this command authenticates. If that is the bootstrap administrator, the new user's password replaces the administrator's."
+            );
         foreach (var name in wanted.Keys.Union(current.Keys))
         {
             var (user, existing) = (wanted.GetValueOrDefault(name), current.GetValueOrDefault(name)?.Mechanisms ?? []);

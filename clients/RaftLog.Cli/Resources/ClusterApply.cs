@@ -17,6 +17,13 @@ internal sealed class ClusterApply : Verb
         Description = "Also delete the topics, configs, users, ACLs and quotas that the file's sections do not list.",
     };
 
+    private readonly Option<string[]> _ignored = Values.Repeatable(
+        "--ignore",
+        "PATTERN",
+        "Topics and groups to leave alone, also with --prune; * matches any text.",
+        Values.NotEmpty
+    );
+
     private readonly Option<bool> _skipRejected = new("--skip-rejected-configs")
     {
         Description = "Leave out every config that the cluster rejects, instead of changing nothing.",
@@ -40,6 +47,7 @@ internal sealed class ClusterApply : Verb
         Add(_file);
         Add(_only);
         Add(_prune);
+        Add(_ignored);
         Add(_skipRejected);
         Add(_replicationFactor);
     }
@@ -113,6 +121,7 @@ internal sealed class ClusterApply : Verb
             throw CliException.Unchanged(staleness, "raftlog cluster health");
         var live = new LiveResources(run, client.Admin);
         var current = await live.ReadAsync(wanted.Kinds.Intersect(ClusterResources.KindsOf(run, _only)).ToHashSet());
+        (wanted, current) = (wanted.Without(run.Get(_ignored) ?? []), current.Without(run.Get(_ignored) ?? []));
         var plan = new ResourcePlan(run.Get(_prune));
         plan.Errors.AddRange(
             live.Unsupported.Where(each => wanted.CountOf(each.Key) > 0)

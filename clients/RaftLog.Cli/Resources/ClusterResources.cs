@@ -1,5 +1,6 @@
 using RaftLog.Cli.Acls;
 using RaftLog.Cli.Users;
+using NamePatterns = RaftLog.Coordination.Metadata.NamePatterns;
 
 namespace RaftLog.Cli.Resources;
 
@@ -50,6 +51,14 @@ internal sealed record ClusterResources
     internal Dictionary<QuotaEntity, Dictionary<string, double>>? Quotas { get; init; }
 
     internal IEnumerable<ResourceKind> Kinds => Enum.GetValues<ResourceKind>().Where(kind => CountOf(kind) is not null);
+
+    /// <summary>Leaves out the topics and groups whose names match a pattern.</summary>
+    internal ClusterResources Without(IReadOnlyList<string> patterns) =>
+        this with
+        {
+            Topics = Topics?.Where(each => !NamePatterns.AnyMatches(patterns, each.Key)).ToDictionary(),
+            Groups = Groups?.Where(each => !NamePatterns.AnyMatches(patterns, each.Key)).ToDictionary(),
+        };
 
     internal static Option<ResourceKind[][]> OnlyOption() =>
         Values.Repeatable(

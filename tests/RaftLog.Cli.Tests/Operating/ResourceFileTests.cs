@@ -81,6 +81,8 @@ public class ResourceFileTests(LiveCluster shared)
         Assert.NotEqual(ExitCode.Success, (await shell.RunAsync("cluster apply less.yaml --prune")).ExitCode);
         Assert.Equal(before, (await shell.DoAsync("cluster export")).Out);
 
+        await shell.DoAsync("cluster apply less.yaml --prune --ignore 0* --yes");
+        await shell.DoAsync("topic describe 007");
         await shell.DoAsync("cluster apply less.yaml --prune --yes");
         Assert.Equal(
             "topics:\n  orders:\n    partitions: 3\n    replicationFactor: 1\nquotas: []\n",
