@@ -261,6 +261,18 @@ public class TopicCopyTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task An_old_range_of_a_compacted_source_is_not_appended_to_earlier_records()
+    {
+        var scene = await StartAsync();
+        await scene.DoAsync("topic config set orders cleanup.policy=compact,delete delete.retention.ms=0 --yes");
+        await scene.DoAsync("produce payments", "earlier\n");
+
+        (await scene.RunAsync("topic copy orders payments --from @1")).Fails(ExitCode.Conflict, "tombstones");
+
+        await scene.DoAsync("topic copy orders payments --from @1 --skip-gaps");
+    }
+
+    [Fact]
     public async Task A_file_that_is_no_checkpoint_is_left_alone_unless_it_is_empty()
     {
         var scene = await StartAsync();

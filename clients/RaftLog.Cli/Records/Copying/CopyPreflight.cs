@@ -49,6 +49,31 @@ internal sealed class CopyPreflight(Invocation run, CopySide source, CopySide ta
             : (next, ends.ToDictionary());
     }
 
+    /// <summary>Checks that a copy into a topic with earlier records has every deletion since its start.</summary>
+    /// <exception cref="CliException">Compaction may have removed tombstones in the range.</exception>
+    internal async Task RequireTombstonesAsync(Dictionary<int, long> next)
+    {
+        if (
+            await source.FindDeleteRetentionAsync(run.Token) is not { } retention
+            || (await Partitions.ReadRangesAsync(target.Client.Admin, target.Name, run.Token)).Values.All(static each =>
+                each.Start == each.End
+            )
+        )
+            return;
+        var recent = await source.Client.Admin.ListOffsetsAsync(
+            source.Name,
+            Position.AtTime(DateTimeOffset.UtcNow - retention),
+            run.Token
+        );
+        if (recent.Any(each => each.Value > next.GetValueOrDefault(each.Key, long.MaxValue)))
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was copied.",
+                $"The range of {source.Name} is older than its delete.retention.ms, so compaction may have removed tombstones. Their keys would stay in {target.Name}.",
+                "Copy the whole topic into an empty one, or add --skip-gaps to accept that."
+            );
+    }
+
     /// <returns>Null if the user may not describe the configs.</returns>
     /// <exception cref="CliException">The target would lose or change records.</exception>
     internal async Task<ConfigComparison?> CompareConfigsAsync(

@@ -1,6 +1,4 @@
-using System.Globalization;
 using RaftLog.Cli.Topics;
-using RaftLog.Configs;
 using Kafka = RaftLog.Configs.TopicConfigs;
 
 namespace RaftLog.Cli.Records.Copying;
@@ -58,18 +56,7 @@ internal sealed class ResumeCheck(Invocation run, CopySource log, CopySide sourc
 
     private async Task RequireTombstonesAsync(DateTimeOffset since)
     {
-        if (
-            await source.DescribeConfigsAsync(run.Token) is { } configs
-            && Kafka
-                .ParseCleanupPolicy(configs.GetValueOrDefault(Kafka.CleanupPolicy).Value)
-                .HasFlag(CleanupPolicy.Compact)
-            && long.TryParse(
-                configs.GetValueOrDefault(Kafka.DeleteRetentionMs).Value,
-                CultureInfo.InvariantCulture,
-                out var retentionMs
-            )
-            && (DateTimeOffset.UtcNow - since).TotalMilliseconds > retentionMs
-        )
+        if (DateTimeOffset.UtcNow - since > await source.FindDeleteRetentionAsync(run.Token))
             throw Inexact(
                 $"The earlier copy is older than the source's {Kafka.DeleteRetentionMs}, so compaction may have removed tombstones that the target needs. --skip-gaps accepts that."
             );

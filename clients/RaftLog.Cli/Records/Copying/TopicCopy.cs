@@ -110,6 +110,8 @@ internal sealed class TopicCopy : Verb
         var startedAt = DateTimeOffset.UtcNow;
         var preflight = new CopyPreflight(run, source, target);
         var (next, ends) = await preflight.FindRangesAsync(run.Get(_from), run.Get(_until), checkpoint);
+        if (checkpoint is null && run.Has(_from) && !run.Get(_skipGaps))
+            await preflight.RequireTombstonesAsync(next);
         var configs = await preflight.CompareConfigsAsync(next, ends, run.Get(_ignoreConfigs));
         if (run.IsDryRun)
         {
