@@ -70,15 +70,6 @@ internal sealed class PartitionElectLeader : Verb
             row.Add("partitions", Cell.Table(rows));
             foreach (var elected in results.Where(static result => result is { Problem: null, Loss: not null }))
                 run.Terminal.WriteLines($"Warning: {elected.Partition}: {elected.Loss}");
-            if (
-                isUnclean
-                && results.Exists(static each =>
-                    each is { Problem: null, Partition.Topic: TopicNames.TransactionState }
-                )
-            )
-                run.Terminal.WriteLines(
-                    "Warning: a transaction that the coordinator has lost blocks read_committed consumers. Find it with 'raftlog txn list'."
-                );
             if (rewinds is not null && results.Exists(static result => result.Problem is null))
             {
                 rewinds.MayLackGroups |= results.Exists(static each =>

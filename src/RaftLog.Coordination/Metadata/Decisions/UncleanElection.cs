@@ -107,7 +107,8 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         {
             TopicNames.ConsumerOffsets =>
                 "A group whose first commits are among them follows auto.offset.reset, and can skip records.",
-            TopicNames.TransactionState => "Its transactional producers must restart.",
+            TopicNames.TransactionState =>
+                "Its transactional producers must restart. A transaction that began among those records hangs: find it with 'raftlog txn list --topic TOPIC'.",
             _ => "Transactions that are open at that offset are aborted, with their earlier records.",
         };
 
