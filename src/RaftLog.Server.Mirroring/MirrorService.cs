@@ -193,7 +193,7 @@ internal sealed class MirrorService : IAsyncDisposable
             { Promotion: { } promotion } => new(Receipt: await _controller.PromoteAsync(source, promotion, ct)),
             { Offsets: { } offsets } => new(Offsets: await _offsets.WriteAsync(offsets, request.ShareGroups ?? [])),
             { Trims: { } trims } => new(Starts: await TrimAsync(source, trims)),
-            { Floors: { } floors } => await RaiseAsync(floors),
+            { MinOffsets: { } minOffsets } => await RaiseAsync(minOffsets),
             { ListsOffsets: true } => await _offsets.ListAsync(),
             { Probes: true } => await ProbeAsync(source, ct),
             _ => new(Report: new([.. LedPartitions().Select(Describe)], _controller.Findings)),
@@ -221,9 +221,9 @@ internal sealed class MirrorService : IAsyncDisposable
         ];
     }
 
-    private async Task<MirrorResponse> RaiseAsync(IReadOnlyList<MirroredOffset> floors)
+    private async Task<MirrorResponse> RaiseAsync(IReadOnlyList<MirroredOffset> minOffsets)
     {
-        await _offsets.RaiseAsync(floors);
+        await _offsets.RaiseAsync(minOffsets);
         return new();
     }
 

@@ -14,7 +14,7 @@ namespace RaftLog.Server.Mirroring.Calls;
 /// <param name="Promotion">For the controller.</param>
 /// <param name="ShareGroups">The groups among <paramref name="Offsets"/> that are share groups.</param>
 /// <param name="Trims">For the leaders: the offsets to trim to. The response has all their log start offsets.</param>
-/// <param name="Floors">For the group coordinators: the log start offsets to raise copied offsets to.</param>
+/// <param name="MinOffsets">For the group coordinators: the log start offsets to raise copied offsets to.</param>
 internal sealed record MirrorRequest(
     string Source = "",
     bool Probes = false,
@@ -25,7 +25,7 @@ internal sealed record MirrorRequest(
     MirrorPromotion? Promotion = null,
     IReadOnlyList<string>? ShareGroups = null,
     IReadOnlyList<MirroredOffset>? Trims = null,
-    IReadOnlyList<MirroredOffset>? Floors = null
+    IReadOnlyList<MirroredOffset>? MinOffsets = null
 );
 
 /// <summary>The response of <see cref="PeerCallKind.Mirror"/>. Parts that were not requested are null.</summary>

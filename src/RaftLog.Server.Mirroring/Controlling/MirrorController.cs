@@ -112,7 +112,7 @@ internal sealed class MirrorController(
     {
         var (responses, _) = await calls.BroadcastAsync(new(source, Trims: []), MirrorCalls.BrokerTimeout, ct);
         if (responses.SelectMany(static each => each.Response.Starts ?? []).ToList() is [_, ..] starts)
-            await calls.BroadcastAsync(new(source, Floors: starts), MirrorCalls.BrokerTimeout, ct);
+            await calls.BroadcastAsync(new(source, MinOffsets: starts), MirrorCalls.BrokerTimeout, ct);
     }
 
     private List<string> TopicsOf(string source, IReadOnlyList<string> patterns) =>

@@ -10,14 +10,14 @@ namespace RaftLog.Server.Mirroring.Controlling;
 /// <param name="patterns">The topics to promote; empty for all.</param>
 /// <param name="topics">Follows new topics and partitions.</param>
 /// <param name="groups">Copies the offsets.</param>
-/// <param name="rounds">Holds an older checkpoint; null before the controller's first round.</param>
+/// <param name="checkpoints">Holds an older checkpoint; null before the controller's first round.</param>
 /// <param name="target">This cluster.</param>
 internal sealed class Promotion(
     MirrorImage mirror,
     IReadOnlyList<string> patterns,
     TopicFollower topics,
     GroupFollower groups,
-    Checkpoints? rounds,
+    Checkpoints? checkpoints,
     ICheckpointTarget target,
     MirrorServices services
 )
@@ -75,11 +75,11 @@ internal sealed class Promotion(
         // The groups must not get ahead of their output, even if the promotion is then forced.
         if (IsDryRun)
         {
-            problems.AddRange(rounds?.ProblemsOf(found.Groups) ?? []);
+            problems.AddRange(checkpoints?.ProblemsOf(found.Groups) ?? []);
         }
         else if (problems.Count == 0)
         {
-            rounds?.Discard(names);
+            checkpoints?.Discard(names);
             problems.AddRange(
                 await Checkpoints.ApplyAsync(target, new(readAtMs, promoted, starts.Known, found, ends), reports, ct)
             );
