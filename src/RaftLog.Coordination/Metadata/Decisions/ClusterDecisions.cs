@@ -22,7 +22,7 @@ public static class ClusterDecisions
     private const long RecoveredProducerIdMin = 1_600_000_000_000_000;
 
     /// <summary>The minimum number of producer ids to skip, in case the clock is wrong: a million blocks.</summary>
-    private const long ProducerIdStep = 1_000_000L * MetadataMachine.ProducerIdBlockSize;
+    private const long ProducerIdStep = 1_000_000L * ProducerIdBlockSize;
 
     /// <summary>
     /// Skips the producer ids that lost metadata may have allocated. They restart at the current time in microseconds,
