@@ -33,12 +33,13 @@ internal abstract class ServerCluster(SystemSpec spec, string directory, IEnumer
         await Processes[broker].WaitUntilReadyAsync();
     }
 
-    public ValueTask DisposeAsync()
+    /// <summary>Kills no process tree: the broker below <c>bench/record-profile</c>'s wrapper must exit.</summary>
+    public async ValueTask DisposeAsync()
     {
+        await Task.WhenAll(Enumerable.Range(0, Processes.Count).Select(KillAsync));
         foreach (var process in Processes)
             process.Dispose();
         Directory.Delete(directory, recursive: true);
-        return ValueTask.CompletedTask;
     }
 
     protected static string NewFolder(string workDirectory, string name) =>
