@@ -17,8 +17,8 @@ public class SegmentSender(int callBytesMax) : SocketAsyncEventArgs(true), IValu
     private readonly List<ArraySegment<byte>> _call = [];
     private ManualResetValueTaskSourceCore<bool> _completion;
 
-    /// <summary>The maximum bytes per system call.</summary>
-    protected int CallBytesMax { get; } = callBytesMax;
+    /// <summary>The maximum bytes per system call. <see cref="Sent"/> may change it.</summary>
+    protected int CallBytesMax { get; set; } = callBytesMax;
 
     /// <summary>
     /// Sends all segments in order. They must not change until the task completes, which means that the kernel has

@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Text;
 using Microsoft.Extensions.Logging;
@@ -272,7 +271,7 @@ public class AdmissionTests
             new System.IO.Pipelines.StreamPipeReaderOptions(leaveOpen: true)
         );
         await handshake.DialAsync(
-            new HandshakeStream(input, new PipeOutput(PipeWriter.Create(stream), new Liveness())),
+            new HandshakeStream(input, new StreamOutput(stream, new Liveness())),
             peer.Node,
             PeerLane.Urgent,
             provesNewestSecretFirst: false,

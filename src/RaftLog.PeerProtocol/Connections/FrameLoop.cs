@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using RaftLog.Net;
 using RaftLog.Primitives;
 
@@ -9,7 +8,7 @@ namespace RaftLog.PeerProtocol.Connections;
 /// <param name="frames">Splits the bytes into frames.</param>
 /// <param name="liveness">Notified of each read.</param>
 /// <param name="counters">Counts the bytes.</param>
-internal sealed class FrameLoop(PipeReader input, PeerFrameReceiver frames, Liveness liveness, PeerCounters counters)
+internal sealed class FrameLoop(PeerInput input, PeerFrameReceiver frames, Liveness liveness, PeerCounters counters)
 {
     /// <summary>
     /// Responses, including pongs, are sent after this many bytes of a backlog. Any frame without a payload buffer
@@ -17,7 +16,13 @@ internal sealed class FrameLoop(PipeReader input, PeerFrameReceiver frames, Live
     /// </summary>
     private const int BatchBytesMax = 2 * FrameCollector.CollectedBytesMin;
 
-    private readonly ThreadTimeSlice? _timeSlice = ThreadTimeSlice.For(input);
+    /// <summary>A shorter remainder goes through the pipe, whose read also gets the next frames.</summary>
+    private const int InPlaceBytesMin = 16 << 10;
+
+    /// <summary>The bytes of one read must still be in the CPU cache when their checksum is computed.</summary>
+    private const int InPlaceBytesMax = 256 << 10;
+
+    private readonly ThreadTimeSlice? _timeSlice = ThreadTimeSlice.For(input.Pipe);
 
     /// <summary>Runs until the other end closes between two frames.</summary>
     /// <exception cref="PeerProtocolException">The peer sent an invalid frame.</exception>
@@ -28,11 +33,7 @@ internal sealed class FrameLoop(PipeReader input, PeerFrameReceiver frames, Live
         {
             while (true)
             {
-                // While a read is pending, the thread serves other connections.
-                var read = input.ReadAsync();
-                if (!read.IsCompleted)
-                    _timeSlice?.Restart();
-                var result = await read;
+                var result = await RestartSliceIfPending(input.Pipe.ReadAsync());
                 if (result.IsCanceled)
                     throw new IOException("the connection was closed by this broker");
                 var hasMore = result.Buffer.Length > BatchBytesMax;
@@ -43,20 +44,54 @@ internal sealed class FrameLoop(PipeReader input, PeerFrameReceiver frames, Live
                     frames.Take(ref buffer);
                 var (taken, isTruncated) = (arrived - buffer.Length, !buffer.IsEmpty || frames.IsWithinFrame);
                 Interlocked.Add(ref counters.BytesReceived, taken);
-                input.AdvanceTo(buffer.Start, buffer.End);
+                input.Pipe.AdvanceTo(buffer.Start, buffer.End);
                 if (!hasMore && result.IsCompleted)
                 {
                     if (isTruncated)
-                        throw new IOException("the connection was closed in the middle of a frame");
+                        throw Truncated();
                     return;
                 }
 
-                await (_timeSlice?.YieldIfDueAsync(taken) ?? default);
+                await YieldIfDueAsync(taken);
+
+                // An incomplete large frame has consumed all that it was given, so the pipe is empty.
+                if (!hasMore && frames.Missing.Length >= InPlaceBytesMin && input.CanReceiveInPlace)
+                    await ReceiveInPlaceAsync();
             }
         }
         finally
         {
             frames.Abandon();
         }
+    }
+
+    private static IOException Truncated() => new("the connection was closed in the middle of a frame");
+
+    /// <summary>Receives the remainder of a large frame directly into its payload, which saves a copy.</summary>
+    private async ValueTask ReceiveInPlaceAsync()
+    {
+        while (frames.Missing is { Length: >= InPlaceBytesMin } missing)
+        {
+            var bytes = await RestartSliceIfPending(
+                input.ReceiveInPlaceAsync(missing[..Math.Min(missing.Length, InPlaceBytesMax)])
+            );
+            if (bytes == 0)
+                throw Truncated();
+            liveness.RecordActivity();
+            using (SendBatch.Begin())
+                frames.Advance(bytes);
+            Interlocked.Add(ref counters.BytesReceived, bytes);
+            await YieldIfDueAsync(bytes);
+        }
+    }
+
+    private ValueTask YieldIfDueAsync(long bytes) => _timeSlice?.YieldIfDueAsync(bytes) ?? default;
+
+    /// <summary>While a read is pending, the thread serves other connections.</summary>
+    private ValueTask<T> RestartSliceIfPending<T>(ValueTask<T> read)
+    {
+        if (!read.IsCompleted)
+            _timeSlice?.Restart();
+        return read;
     }
 }

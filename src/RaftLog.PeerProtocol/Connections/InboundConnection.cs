@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.IO.Pipelines;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using RaftLog.PeerProtocol.Handshake;
@@ -16,7 +15,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
 {
     private readonly TransportContext _context;
     private readonly ConnectionContext _transport;
-    private readonly PipeReader _input;
+    private readonly PeerInput _input;
     private readonly Liveness _liveness;
     private readonly FrameSender _sender;
     private readonly PeerCounters _counters;
@@ -30,7 +29,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         TransportContext context,
         HandshakeResult handshake,
         ConnectionContext transport,
-        PipeReader input,
+        PeerInput input,
         IPeerOutput output,
         Liveness liveness,
         PeerCounters counters

@@ -18,6 +18,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     private readonly Socket _socket;
     private readonly Stream _stream;
     private readonly PipeReader _input;
+    private readonly IPeerOutput _output;
     private readonly Liveness _liveness;
     private readonly OutboundLane _lane;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -46,6 +47,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         _socket = socket;
         _stream = stream;
         _input = input;
+        _output = output;
         _liveness = liveness;
         _counters = lane.Counters;
         var options = context.Options;
@@ -86,7 +88,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
             var options = _context.Options;
             var decoder = new FrameDecoder(Handshake.Peer.Node, options.SelfId, options.Payloads);
             var frames = new PeerFrameReceiver(decoder, this, options.FrameBytesMax, options.Payloads);
-            await new FrameLoop(_input, frames, _liveness, _counters).RunAsync();
+            await new FrameLoop(new PeerInput(_input, _stream), frames, _liveness, _counters).RunAsync();
         }
         catch (PeerProtocolException violation)
         {
@@ -110,6 +112,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         await _input.CompleteAsync();
         await _stream.DisposeAsync();
         _socket.Dispose();
+        (_output as IDisposable)?.Dispose();
     }
 
     /// <summary>Called once per ping interval. Checks the peer's liveness and sends a ping.</summary>

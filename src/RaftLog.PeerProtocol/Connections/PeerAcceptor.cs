@@ -40,7 +40,8 @@ internal sealed class PeerAcceptor(
         try
         {
             var liveness = new Liveness();
-            var (input, output) = (transport.Transport.Input, new PipeOutput(transport.Transport.Output, liveness));
+            var stream = new DuplexPipeStream(transport.Transport);
+            var (input, output) = (transport.Transport.Input, new StreamOutput(stream, liveness));
             using var deadline = new CancellationTokenSource(context.Options.HandshakeTimeout, context.Options.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(
                 deadline.Token,
@@ -57,10 +58,10 @@ internal sealed class PeerAcceptor(
                     && (context.Options.IsTlsRequired || await DetectTlsAsync(input, either.Token))
                 )
                 {
-                    secured = new SslStream(new DuplexPipeStream(transport.Transport));
+                    secured = new SslStream(stream);
                     await secured.AuthenticateAsServerAsync(tls(), either.Token);
                     input = securedInput = CreateReader(secured);
-                    output = PipeOutput.Over(secured, context.Blocks, liveness);
+                    output = new StreamOutput(secured, liveness);
                 }
 
                 result = await HandshakeAsync(transport, input, output, isAdmitted, either.Token);
@@ -71,7 +72,7 @@ internal sealed class PeerAcceptor(
             }
 
             if (result is not null)
-                await ServeAsync(transport, result, input, output, liveness);
+                await ServeAsync(transport, result, new PeerInput(input, secured), output, liveness);
             else
                 await transport.Transport.Output.CompleteAsync();
         }
@@ -188,7 +189,7 @@ internal sealed class PeerAcceptor(
     private async Task ServeAsync(
         ConnectionContext transport,
         HandshakeResult result,
-        PipeReader input,
+        PeerInput input,
         IPeerOutput output,
         Liveness liveness
     )

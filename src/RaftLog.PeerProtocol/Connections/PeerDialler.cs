@@ -65,22 +65,22 @@ internal sealed class PeerDialler(TransportContext context)
         Stream? stream = null;
         try
         {
-            // The backlog stays in the sender, where small messages can overtake it.
-            LinuxSockets.LimitUnsentBytes(socket, PipeOutput.FlushBytesMax);
+            SocketOutput.LimitUnsentBytes(socket);
             var liveness = new Liveness();
             using var deadline = new CancellationTokenSource(context.Options.HandshakeTimeout, context.Options.Time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stopping);
             try
             {
                 stream = new NetworkStream(socket, ownsSocket: false);
+                IPeerOutput output = new SocketOutput(socket, liveness);
                 if (tls is not null)
                 {
                     var secured = new SslStream(stream);
                     stream = secured;
                     await SecureAsync(secured, tls(address), either.Token);
+                    output = new StreamOutput(secured, liveness);
                 }
 
-                var output = PipeOutput.Over(stream, context.Blocks, liveness);
                 var input = PipeReader.Create(
                     stream,
                     new StreamPipeReaderOptions(

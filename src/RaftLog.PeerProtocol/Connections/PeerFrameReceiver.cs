@@ -20,6 +20,9 @@ internal sealed class PeerFrameReceiver(FrameDecoder decoder, IFrameSink sink, i
     /// <summary>True while a frame is partially consumed.</summary>
     internal bool IsWithinFrame => _body is not null;
 
+    /// <summary>The part of a large frame's body that has not arrived; empty between frames.</summary>
+    internal Memory<byte> Missing => _body is null ? default : _body.Memory[_bodyBytes..];
+
     /// <summary>
     /// Consumes as much of <paramref name="buffer"/> as possible. The caller passes the remainder again when more data
     /// arrives.
@@ -52,6 +55,15 @@ internal sealed class PeerFrameReceiver(FrameDecoder decoder, IFrameSink sink, i
         }
     }
 
+    /// <summary>Consumes bytes that the caller has written to the start of <see cref="Missing"/>.</summary>
+    /// <exception cref="PeerProtocolException">The frame is invalid.</exception>
+    internal void Advance(int bytes)
+    {
+        AddToBody(Missing.Span[..bytes]);
+        if (_body is { } body)
+            TryDecode(body);
+    }
+
     /// <summary>Discards a partially received frame.</summary>
     internal void Abandon()
     {
@@ -68,11 +80,21 @@ internal sealed class PeerFrameReceiver(FrameDecoder decoder, IFrameSink sink, i
         {
             var place = body.Span.Slice(_bodyBytes, segment.Length);
             segment.Span.CopyTo(place);
-            _bodyCrc = Crc32C.Append(_bodyCrc, place);
-            _bodyBytes += place.Length;
+            AddToBody(place);
         }
 
         buffer = buffer.Slice(piece.End);
+        return TryDecode(body);
+    }
+
+    private void AddToBody(ReadOnlySpan<byte> arrived)
+    {
+        _bodyCrc = Crc32C.Append(_bodyCrc, arrived);
+        _bodyBytes += arrived.Length;
+    }
+
+    private bool TryDecode(Payload body)
+    {
         if (_bodyBytes < body.Length)
             return false;
         if (_bodyCrc != _header.BodyCrc)

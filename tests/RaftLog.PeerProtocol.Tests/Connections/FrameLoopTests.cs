@@ -31,7 +31,7 @@ public class FrameLoopTests
         var pool = new PayloadPool();
         var frames = new PeerFrameReceiver(new FrameDecoder(Frames.From, Frames.To, pool), sink, 1 << 20, pool);
 
-        var reading = new FrameLoop(pipe.Reader, frames, new Liveness(), new PeerCounters()).RunAsync();
+        var reading = new FrameLoop(new(pipe.Reader, null), frames, new Liveness(), new PeerCounters()).RunAsync();
 
         Assert.InRange(Volatile.Read(ref sink.Taken), 1, FramesMax - 1);
         await reading;
@@ -39,7 +39,7 @@ public class FrameLoopTests
     }
 
     [Fact]
-    public void Entries_are_the_same_however_the_reads_are_split()
+    public void Entries_are_the_same_however_the_reads_split_between_the_pipe_and_the_payloads()
     {
         var payloadBytes = Gen.OneOf(Gen.Int[1, 200], Gen.Int[65_000, 83_000], Gen.Int[100_000, 300_000]);
         Gen.Select(payloadBytes.Array[1, 3].Array[1, 4], Gen.Int[1000, 400_000])
@@ -62,6 +62,17 @@ public class FrameLoopTests
                 },
                 runs: 50
             );
+    }
+
+    [Fact]
+    public async Task Only_the_start_of_a_large_frame_passes_through_the_pipe()
+    {
+        var pool = new PayloadPool();
+        using var socket = new FakeSocket(Frames.OfEntries(pool, [900_000]), readBytesMax: int.MaxValue);
+
+        await ReadAsync(socket, pool, new RecordingSink(), new PeerCounters());
+
+        Assert.Equal(PipeBlockBytes, socket.BytesIntoPipe);
     }
 
     [Theory]
@@ -87,13 +98,19 @@ public class FrameLoopTests
     {
         var pipe = PipeReader.Create(socket, new StreamPipeReaderOptions(bufferSize: PipeBlockBytes));
         var frames = new PeerFrameReceiver(new FrameDecoder(Frames.From, Frames.To, pool), sink, 1 << 20, pool);
-        return new FrameLoop(pipe, frames, new Liveness(), counters).RunAsync();
+        return new FrameLoop(new PeerInput(pipe, socket), frames, new Liveness(), counters).RunAsync();
     }
 
     private sealed class FakeSocket(byte[] bytes, int readBytesMax) : MemoryStream(bytes)
     {
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-            new(Read(buffer.Span[..Math.Min(buffer.Length, readBytesMax)]));
+        internal int BytesIntoPipe { get; private set; }
+
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            var count = Read(buffer.Span[..Math.Min(buffer.Length, readBytesMax)]);
+            BytesIntoPipe += buffer.Length <= PipeBlockBytes ? count : 0;
+            return new(count);
+        }
     }
 
     private sealed class EndlessSink(PipeWriter source, byte[] frame, int framesMax) : IFrameSink

@@ -230,7 +230,7 @@ public class HandshakeMatrixTests
         new(self, new PeerVersionRange(1, 1), [Secret], history: new RejectsShorter(length));
 
     private static HandshakeStream Stream(PipeReader input, PipeWriter output) =>
-        new(input, new PipeOutput(output, new Liveness()));
+        new(input, new StreamOutput(output.AsStream(), new Liveness()));
 
     private static async Task<(object Dialled, object Accepted)> RunAsync(
         PeerHandshake dialler,
