@@ -70,7 +70,10 @@ public sealed class RaftLogBuilder
             status.CheckSerdes(isWriting: true, options.KeySerializer, options.ValueSerializer);
             return status;
         });
-        Services.AddKeyedSingleton<RecordOutput.IProducerTypes>(Name, new RecordOutput.ProducerTypes<TKey, TValue>());
+        Services.AddKeyedSingleton<OutputSerializer.IProducerTypes>(
+            Name,
+            new OutputSerializer.ProducerTypes<TKey, TValue>()
+        );
         return this;
     }
 
