@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using RaftLog.Admin.Registries;
 using RaftLog.Client.SchemaRegistry;
 using RaftLog.Coordination.Schemas;
 using RaftLog.Server.SchemaRegistry;
@@ -12,7 +13,6 @@ namespace RaftLog.Cli.Schemas;
 /// </summary>
 internal sealed class ImportPlan(RegistryContents source, RegistryContents target)
 {
-    private static readonly string[] ConfigKeys = ["normalize", "compatibilityGroup", "alias"];
     private static readonly string[] RuleSetKeys = ["ruleSet", "defaultRuleSet", "overrideRuleSet"];
     private static readonly string[] SchemaKeys = ["schema", "schemaType", "references"];
 
@@ -35,7 +35,7 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
             var subjects = source.Subjects.Where(static each => each.Length > 0).ToHashSet();
             return
             [
-                .. from key in ConfigKeys
+                .. from key in RegistryContents.ConfigKeys
                 where
                     target.Configs.GetValueOrDefault("")?[key] is not null
                     && source.Configs.GetValueOrDefault("")?[key] is null
@@ -59,11 +59,9 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
 
     /// <summary>The config keys that are set in the source, and that RaftLog does not have.</summary>
     internal IEnumerable<string> DroppedConfigs =>
-        from config in source.Configs
-        from key in config.Value
-        where !ConfigKeys.Concat(RuleSetKeys).Append("compatibilityLevel").Contains(key.Key)
-        where key.Value?.ToJsonString() is not (null or "false" or "{}")
-        select $"{key.Key} of {ImportStep.NameOf(config.Key)}";
+        from config in source.UnsupportedConfigs
+        where !RuleSetKeys.Contains(config.Key)
+        select $"{config.Key} of {ImportStep.NameOf(config.Subject)}";
 
     /// <summary>Removes the rule sets from the source, and returns their number.</summary>
     internal int RemoveRuleSets() =>
@@ -148,10 +146,7 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
     private async Task<List<string>> CheckSkippedReferencesAsync(InMemoryRegistry copy, CancellationToken token)
     {
         List<string> problems = [];
-        var ids = target.Versions.ToDictionary(
-            static each => (each.Subject, each.Version),
-            static each => each.Schema.Id
-        );
+        var ids = target.Versions.ToDictionary(static each => (each.Subject, each.Version), static each => each.Id);
         foreach (var version in source.Versions)
         {
             foreach (var skipped in source.SkippedReferencesOf(version))
@@ -247,7 +242,7 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
             .. outdated.Where(static each => each.IsDeleted).Reverse().Select(static each => ImportStep.Delete(each)),
         ];
 
-        static (string, int, int) KeyOf(CopiedVersion each) => (each.Subject, each.Version, each.Schema.Id);
+        static (string, int, int) KeyOf(CopiedVersion each) => (each.Subject, each.Version, each.Id);
     }
 
     /// <summary>A read-only subject accepts no config, so the modes come last.</summary>
@@ -273,8 +268,8 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
     /// <summary>The level has different names in responses and in requests.</summary>
     private static JsonObject ConfigRequestOf(JsonObject? config) =>
         new(
-            ConfigKeys
-                .Concat(RuleSetKeys)
+            RegistryContents
+                .ConfigKeys.Concat(RuleSetKeys)
                 .Select(key => KeyValuePair.Create(key, config?[key]?.DeepClone()))
                 .Append(new("compatibility", config?["compatibilityLevel"]?.DeepClone()))
                 .Where(static each => each.Value is not null)

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using RaftLog.Admin.Registries;
 using RaftLog.Client.SchemaRegistry;
 
 namespace RaftLog.Cli.Schemas;
@@ -23,7 +24,7 @@ internal sealed record ImportStep(string Subject, string Item, HttpMethod Method
             subject,
             $"The {setting} of {NameOf(subject)}",
             body is null ? HttpMethod.Delete : HttpMethod.Put,
-            Registry.SettingPath(setting, subject) + "?force=true",
+            RemoteRegistry.SettingPath(setting, subject) + "?force=true",
             body
         );
 

@@ -1,26 +1,22 @@
-using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using RaftLog.Admin;
+using RaftLog.Admin.Registries;
 using RaftLog.Client.SchemaRegistry;
 
 namespace RaftLog.Cli.Schemas;
 
 /// <summary>A command's connection to a schema registry.</summary>
-internal sealed class Registry : IDisposable
+internal sealed class Registry : RemoteRegistry, IDisposable
 {
-    private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan LastRetryDelay = TimeSpan.FromSeconds(32);
-
     private readonly AdminEndpoint _endpoint;
-    private readonly CancellationToken _token;
 
     /// <param name="run">Provides the cancellation token.</param>
     /// <param name="endpoint">Provides the URL and the TLS settings. This object disposes it.</param>
     /// <param name="credentials">Sent only over HTTPS or to localhost, unless they allow clear text.</param>
     internal Registry(Invocation run, AdminEndpoint endpoint, SaslOptions? credentials)
     {
-        (_endpoint, _token) = (endpoint, run.Token);
+        (_endpoint, Token) = (endpoint, run.Token);
         var sent =
             RegistryTransport.IsConfidential(endpoint.Url) || credentials?.AllowUnencryptedSecrets == true
                 ? credentials
@@ -41,10 +37,9 @@ internal sealed class Registry : IDisposable
 
     internal SchemaRegistryClient Client { get; }
 
-    /// <summary>True to repeat a GET for up to a minute after HTTP 429 or 503.</summary>
-    internal bool WaitsWhenThrottled { get; set; }
-
     internal string Url => _endpoint.Url.AbsoluteUri.TrimEnd('/');
+
+    protected override CancellationToken Token { get; }
 
     public void Dispose()
     {
@@ -77,65 +72,13 @@ internal sealed class Registry : IDisposable
         return new(run, await cluster.OpenAdminAsync(url), (await cluster.ClientOptionsAsync()).Sasl);
     }
 
-    /// <summary>Returns the path of <c>config</c> or <c>mode</c>, for a subject or for the whole registry.</summary>
-    internal static string SettingPath(string setting, string? subject) =>
-        string.IsNullOrEmpty(subject) ? setting : $"{setting}/{Uri.EscapeDataString(subject)}";
-
     internal Task<JsonElement> SendAsync(HttpMethod method, string path, JsonNode? body = null) =>
-        Client.Transport.SendAsync(method, path, body, static json => json.Clone(), _token);
+        Client.Transport.SendAsync(method, path, body, static json => json.Clone(), Token);
 
-    internal async Task<T> GetAsync<T>(string path, Func<JsonElement, T> read)
-    {
-        for (var delay = FirstRetryDelay; ; delay *= 2)
-        {
-            try
-            {
-                return await Client.Transport.SendAsync(HttpMethod.Get, path, null, read, _token);
-            }
-            catch (SchemaRegistryException e)
-                when (WaitsWhenThrottled && e.Status is 429 or 503 && delay <= LastRetryDelay)
-            {
-                await Task.Delay(delay, _token);
-            }
-        }
-    }
-
-    /// <summary>Returns null if the registry reports that the subject, version, schema or config is missing.</summary>
-    internal async Task<JsonElement?> TryGetAsync(string path)
-    {
-        try
-        {
-            return await GetAsync(path, static json => json.Clone());
-        }
-        catch (SchemaRegistryException e) when (e is { Status: 404, InnerException: null })
-        {
-            return null;
-        }
-    }
-
-    internal Task<List<string>> SubjectsAsync(bool withDeleted) =>
-        GetAsync("subjects" + (withDeleted ? "?deleted=true" : ""), static json =>
-            json.EnumerateArray().Select(static each => each.ToString()).ToList()
-        );
-
-    /// <summary>
-    /// Returns no versions if the subject is missing. Any other HTTP 404 is a failure, as when a gateway has decoded a
-    /// slash in the subject's name.
-    /// </summary>
-    internal async Task<List<int>> VersionsAsync(string subject, bool withDeleted)
-    {
-        try
-        {
-            return await GetAsync(
-                $"{SchemaRegistryClient.PathOf(subject)}/versions{(withDeleted ? "?deleted=true" : "")}",
-                static json => json.EnumerateArray().Select(static each => each.GetInt32()).ToList()
-            );
-        }
-        catch (SchemaRegistryException e) when (e.StatusCode == HttpStatusCode.NotFound)
-        {
-            return [];
-        }
-    }
+    internal override RegistryFailure? FailureOf(Exception exception) =>
+        exception is SchemaRegistryException failure
+            ? new(failure.ErrorCode, IsForeign: failure.InnerException is not null)
+            : null;
 
     /// <summary>Returns the subject that an alias stands for; null for any other subject, or without the ACL.</summary>
     internal async Task<string?> AliasAsync(string subject)
@@ -155,20 +98,6 @@ internal sealed class Registry : IDisposable
         }
     }
 
-    /// <summary>
-    /// Lists the versions that an alias has of its own. The routes of a subject follow its alias, but the list of
-    /// schemas does not.
-    /// </summary>
-    internal Task<List<T>> OwnVersionsAsync<T>(string subject, bool withDeleted, Func<JsonElement, T> read) =>
-        GetAsync(
-            $"schemas?subjectPrefix={Uri.EscapeDataString(subject)}&deleted={(withDeleted ? "true" : "false")}",
-            json =>
-                json.EnumerateArray()
-                    .Where(each => each.GetProperty("subject").ValueEquals(subject))
-                    .Select(read)
-                    .ToList()
-        );
-
     internal Task<string> CompatibilityAsync(string? subject) =>
         GetAsync(SettingPath("config", subject) + "?defaultToGlobal=true", static json =>
             json.GetProperty("compatibilityLevel").ToString()
@@ -178,6 +107,9 @@ internal sealed class Registry : IDisposable
         GetAsync(SettingPath("mode", subject) + "?defaultToGlobal=true", static json =>
             json.GetProperty("mode").ToString()
         );
+
+    protected override Task<T> GetOnceAsync<T>(string path, Func<JsonElement, T> read) =>
+        Client.Transport.SendAsync(HttpMethod.Get, path, null, read, Token);
 
     private static async Task<string?> DiscoverAsync(Invocation run, Connection cluster)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using RaftLog.Admin.Registries;
 using RaftLog.Coordination.Schemas;
 
 namespace RaftLog.Cli.Schemas;
@@ -76,7 +77,7 @@ internal sealed class SchemaConfig : Verb
                 () =>
                     registry.SendAsync(
                         HttpMethod.Put,
-                        Registry.SettingPath(route, subject),
+                        RemoteRegistry.SettingPath(route, subject),
                         new JsonObject { [name] = value }
                     )
             );

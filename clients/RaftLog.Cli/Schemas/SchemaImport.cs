@@ -1,5 +1,6 @@
 using System.IO.Enumeration;
 using System.Text.Json.Nodes;
+using RaftLog.Admin.Registries;
 using RaftLog.Client.SchemaRegistry;
 using RaftLog.Coordination.Schemas;
 
@@ -9,12 +10,6 @@ namespace RaftLog.Cli.Schemas;
 internal sealed class SchemaImport : Verb
 {
     private const int ProblemsShown = 50;
-
-    /// <summary>
-    /// The number of ids to reserve above the source's highest. The source can assign them after the last import, and
-    /// mirrored records and the caches of clients then have them.
-    /// </summary>
-    private const int IdGap = 200_000;
 
     private readonly Argument<string> _source = Values.NameArgument(
         "url",
@@ -136,8 +131,7 @@ internal sealed class SchemaImport : Verb
 
     private static async Task ReserveIdsAsync(Invocation run, Registry target, int highestId)
     {
-        // The gap must leave ids for new schemas.
-        var reserved = highestId < int.MaxValue - (2 * IdGap) ? highestId + IdGap : highestId;
+        var reserved = SchemaDecisions.LastIdToReserve(highestId);
         try
         {
             await target.SendAsync(HttpMethod.Put, "schemas/max-id", new JsonObject { ["id"] = reserved });

@@ -36,6 +36,9 @@ public static class SchemaDecisions
     /// <summary>The number of ids to skip if the clock is not ahead of the highest id.</summary>
     private const long RestoreIdGap = 100_000;
 
+    /// <summary>The number of ids to reserve above the highest of a registry that is copied.</summary>
+    private const int CopyIdGap = 200_000;
+
     /// <summary>The start of 2026, in Unix seconds.</summary>
     private const long IdEpochSeconds = 1_767_225_600;
 
@@ -70,15 +73,7 @@ public static class SchemaDecisions
                     : $"Subject '{subject}' is not in IMPORT mode, so the request cannot choose an id."
             );
 
-        // Release 0.2.0 could change the layout of an imported text, which must not prevent a repeated import.
-        var equal = image
-            .IdsOf(schema)
-            .Where(id =>
-                image.Schemas[id].Layout == schema.Layout
-                || registration.IdsWithSameLayout.Contains(id)
-                || (isImport && image.Schemas[id].Layout is null)
-            )
-            .ToList();
+        var equal = EqualIds(image, registration, isImport);
         var history = isImport ? image.History : registration.History;
         var lastUsed = history == image.History ? image.HighestId : SkipLostIds(image.HighestId, registration.NowMs);
         var id = registration.Id ?? (equal.Count > 0 ? equal[0] : Next(lastUsed, "id"));
@@ -101,11 +96,18 @@ public static class SchemaDecisions
         return new(records, (key, records.Aggregate(image, static (before, record) => before.Replay(record))));
     }
 
+    /// <summary>
+    /// Returns the last id to reserve for a source. The source can assign such ids after the last copy, and mirrored
+    /// records and the caches of clients then have them. The gap leaves ids for new schemas.
+    /// </summary>
+    public static int LastIdToReserve(int sourceHighestId) =>
+        sourceHighestId < int.MaxValue - (2 * CopyIdGap) ? sourceHighestId + CopyIdGap : sourceHighestId;
+
     /// <summary>Makes later registrations get higher ids than <paramref name="id"/>. Returns the highest id.</summary>
     public static SchemaDecision<int> ReserveIds(SchemaImage image, int id) =>
         RequireWritable(image, "") != SubjectSettings.Import
             ? throw NotPermitted("The registry is not in IMPORT mode, so the request cannot reserve ids.")
-            : new(id > image.HighestId ? [new HighestIdRecord(id, image.History)] : [], Math.Max(id, image.HighestId));
+            : new(Reserve(image, id), Math.Max(id, image.HighestId));
 
     /// <summary>Deletes a subject's versions and settings, and returns the version numbers.</summary>
     public static SchemaDecision<int[]> DeleteSubject(SchemaImage image, string subject, bool isPermanent)
@@ -180,8 +182,26 @@ public static class SchemaDecisions
                 $"{(subject.Length == 0 ? "The registry" : $"Subject '{subject}'")} is in read-only mode. Set the mode to READWRITE first."
             );
 
+    internal static List<SchemaRecord> Reserve(SchemaImage image, int id) =>
+        id > image.HighestId ? [new HighestIdRecord(id, image.History)] : [];
+
+    /// <summary>
+    /// Lists the ids of a registration's schema. Release 0.2.0 could change the layout of an imported text, which must
+    /// not prevent a repeated import.
+    /// </summary>
+    internal static List<int> EqualIds(SchemaImage image, Registration registration, bool isImport) =>
+        [
+            .. image
+                .IdsOf(registration.Schema)
+                .Where(id =>
+                    image.Schemas[id].Layout == registration.Schema.Layout
+                    || registration.IdsWithSameLayout.Contains(id)
+                    || (isImport && image.Schemas[id].Layout is null)
+                ),
+        ];
+
     /// <summary>Unchanged parts of an image are shared, so reference equality serves as their revision.</summary>
-    private static bool IsCurrent(SchemaImage image, Registration registration)
+    internal static bool IsCurrent(SchemaImage image, Registration registration)
     {
         var (subject, old) = (registration.Subject, registration.CheckedAgainst);
         return ReferenceEquals(image.Subjects.GetValueOrDefault(subject), old.Subjects.GetValueOrDefault(subject))
@@ -231,7 +251,11 @@ public static class SchemaDecisions
         return new(records, [.. keys.Select(static key => key.Version).Order()]);
     }
 
-    private static SchemaDecision<SubjectSettings> Store(SchemaImage image, string subject, SubjectSettings settings) =>
+    internal static SchemaDecision<SubjectSettings> Store(
+        SchemaImage image,
+        string subject,
+        SubjectSettings settings
+    ) =>
         new(
             settings == image.OwnSettings(subject)
                 ? []
@@ -255,5 +279,5 @@ public static class SchemaDecisions
             ? (int)last + 1
             : throw NotPermitted($"No {kind} is left after {last}, which was imported.");
 
-    private static RegistryException NotPermitted(string message) => new(RegistryError.OperationNotPermitted, message);
+    internal static RegistryException NotPermitted(string message) => new(RegistryError.OperationNotPermitted, message);
 }
