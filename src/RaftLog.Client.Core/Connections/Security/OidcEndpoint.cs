@@ -48,7 +48,8 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
         try
         {
             // Requests are rare, so each has its own connection, and nothing is left to dispose.
-            using var http = new HttpClient(NewHandler())
+            // TokenEndpoint is not null: OidcOptions.Check has validated it.
+            using var http = new HttpClient(CredentialHandler.For(options.TokenEndpoint!, options.CaFile, "Sasl.Oidc"))
             {
                 MaxResponseContentBufferSize = ResponseBytesMax,
                 Timeout = Timeout.InfiniteTimeSpan,
@@ -82,29 +83,6 @@ internal sealed class OidcEndpoint(OidcOptions options, RaftLogClientOptions cli
                 _ => Transient($"{Name} is unreachable: {Quote(e.GetBaseException().Message)}."),
             };
         }
-    }
-
-    private SocketsHttpHandler NewHandler()
-    {
-        var trust = options.CaFile is null
-            ? null
-            : TlsFiles.ReadTrust(new TlsOptions { CaFile = options.CaFile }, "Sasl.Oidc");
-
-        // Following a redirect, or sending plain HTTP through a proxy, would leak the client secret. TokenEndpoint is
-        // not null: OidcOptions.Check has validated it.
-        var handler = new SocketsHttpHandler
-        {
-            AllowAutoRedirect = false,
-            UseCookies = false,
-            UseProxy = !options.TokenEndpoint!.IsLoopback,
-            ConnectCallback = HostConnector.ConnectAsync,
-        };
-        if (trust is null)
-            return handler;
-        handler.SslOptions.CertificateChainPolicy = trust.Policy();
-        handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-            trust.ProblemWith(options.TokenEndpoint.IdnHost, certificate, chain, errors) is null;
-        return handler;
     }
 
     private HttpRequestMessage NewRequest()
