@@ -1,4 +1,5 @@
 using RaftLog.Cli.Status;
+using RaftLog.Client.Admin;
 
 namespace RaftLog.Cli.Resources;
 
@@ -26,7 +27,7 @@ internal sealed class ClusterExport : Verb
             resources = resources with { AreTopicsIncomplete = resources.Topics is not null };
             run.Terminal.WriteLines($"Warning: {staleness} The file may lack recent changes.");
         }
-        else if (resources.Topics is not null && await HiddenTopics.ArePossibleAsync(run, admin))
+        else if (resources.Topics is not null && await MayHideTopicsAsync(admin, run.Token))
         {
             resources = resources with { AreTopicsIncomplete = true };
             run.Terminal.WriteLines(
@@ -52,4 +53,8 @@ internal sealed class ClusterExport : Verb
         YamlResult.Write(run.Output.Raw, resources.ToRow());
         run.Output.Flush();
     }
+
+    private static async Task<bool> MayHideTopicsAsync(AdminClient admin, CancellationToken ct) =>
+        await HiddenTopics.FindAsync(new(admin.Client), ["*"], static name => !ClusterResources.IsReserved(name), ct)
+            is not [];
 }
