@@ -2,6 +2,7 @@ using RaftLog.Primitives;
 using RaftLog.Replication.Producers;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.State;
 using RaftLog.Storage.Log;
 
@@ -20,6 +21,7 @@ internal sealed class PartitionCompaction(
     IPartitionState state,
     CompactionOrders orders,
     ProducerTable producers,
+    Func<CompactionSettings, Offset> compactableEnd,
     ClockGuard clock
 )
 {
@@ -52,6 +54,7 @@ internal sealed class PartitionCompaction(
         // The last stable offset alone is not enough: if a trim removes the start of an open transaction, the last
         // stable offset rises to the log start offset.
         var stableEnd = Offset.Min(_partition.Status.LastStableOffset, producers.FirstOpenOffset ?? _log.EndOffset);
+        stableEnd = Offset.Min(stableEnd, compactableEnd(compaction));
         if (Planner().WantsRoll(_log.EndOffset, settings.SegmentMs))
             appender.Roll();
 

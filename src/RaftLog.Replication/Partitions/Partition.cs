@@ -561,6 +561,7 @@ public sealed class Partition : IReplicaListener
             _state,
             orders,
             _state.Producers,
+            Mirror.CompactableEnd,
             _services.Clock
         );
     }

@@ -5,6 +5,7 @@ using RaftLog.Replication.Mirroring;
 using RaftLog.Replication.Producers;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Settings;
 using RaftLog.Replication.Transactions;
 using RaftLog.Replication.Writing;
 
@@ -30,6 +31,7 @@ public sealed class PartitionMirror
     private readonly PartitionState _state;
     private readonly ProduceAdmission _admission;
     private readonly PayloadPool _payloads;
+    private volatile CompactionLimit? _compactionLimit;
 
     internal PartitionMirror(
         PublishedPartition partition,
@@ -82,6 +84,9 @@ public sealed class PartitionMirror
             static () => false
         );
 
+    /// <summary>Lets this replica compact a part of the copy. It compacts nothing before the first call.</summary>
+    public void LimitCompaction(CompactionLimit limit) => _compactionLimit = limit;
+
     /// <summary>Completes when all appended entries are committed, or this replica no longer leads.</summary>
     public Task WaitForCommitAsync() => _commands.SubmitAsync(static _ => null);
 
@@ -104,6 +109,10 @@ public sealed class PartitionMirror
             () => IsAt(position) && TryPropose(ClearProducersCommand.ToBytes()) ? Position() : null,
             static () => null
         );
+
+    /// <summary>Returns the offset below which the leader may compact.</summary>
+    internal Offset CompactableEnd(CompactionSettings settings) =>
+        _partition.Settings.IsMirrored ? _compactionLimit?.EndFor(settings) ?? Offset.Zero : End;
 
     /// <summary>Takes the remaining steps of a promotion that is due. A refused step is repeated on a tick.</summary>
     internal void Promote()
