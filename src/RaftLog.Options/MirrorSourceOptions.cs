@@ -17,6 +17,28 @@ public sealed class MirrorSourceOptions
 
     /// <summary>The SASL credentials.</summary>
     public MirrorSourceSaslOptions Sasl { get; set; } = new();
+
+    /// <summary>The source's schema registry.</summary>
+    public MirrorSourceRegistryOptions SchemaRegistry { get; set; } = new();
+}
+
+/// <summary>A registry with Confluent's REST API, whose schemas a mirror copies.</summary>
+public sealed class MirrorSourceRegistryOptions
+{
+    /// <summary>The registry's URL; null to copy no schemas.</summary>
+    public string? Url { get; set; }
+
+    /// <summary>The trusted authorities, PEM; null for the system's.</summary>
+    public string? Ca { get; set; }
+
+    /// <summary>The user name or API key for HTTP Basic authentication.</summary>
+    public string? Username { get; set; }
+
+    /// <summary>A file with the password.</summary>
+    public string? PasswordFile { get; set; }
+
+    /// <summary>The patterns of the subjects to leave out, in which * stands for any text.</summary>
+    public List<string> ExcludedSubjects { get; set; } = [];
 }
 
 /// <summary>The PEM files for TLS connections to a mirror's source.</summary>

@@ -1,6 +1,7 @@
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authentication;
 using static RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.MirrorSourceOptions>;
+using Registry = RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.MirrorSourceRegistryOptions>;
 using Sasl = RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.MirrorSourceSaslOptions>;
 using Tls = RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.MirrorSourceTlsOptions>;
 
@@ -52,11 +53,18 @@ internal static class MirrorSourceKeys
                 "The security protocol of the source's listener."
             ),
             TlsSection(),
-            SaslSection()
+            SaslSection(),
+            RegistrySection()
         );
 
     internal static void AddErrors(BrokerOptions options, ConfigErrors errors)
     {
+        var registries = options.MirrorSources.Index().Where(static each => each.Item.SchemaRegistry.Url is not null);
+        foreach (var (index, _) in registries.Skip(1))
+            errors.Add(
+                $"{Name}.{index}.schemaRegistry.url",
+                "is set for a second source, but the ids of two registries would collide"
+            );
         foreach (var (index, source) in options.MirrorSources.Index())
         {
             var (path, tls, sasl) = ($"{Name}.{index}", source.Tls, source.Sasl);
@@ -69,6 +77,10 @@ internal static class MirrorSourceKeys
             var mechanism = usesSasl
                 ? $"{path}.sasl.mechanism is {SecurityKeys.Mechanism.Format(sasl.Mechanism)}"
                 : security;
+            var (registry, usesRegistry) = (source.SchemaRegistry, source.SchemaRegistry.Url is not null);
+            var url = $"{path}.schemaRegistry.url is {(usesRegistry ? "set" : "not set")}";
+            var usesPassword = usesRegistry && registry.Username is not null;
+            var user = $"{path}.schemaRegistry.username is {(usesPassword ? "set" : "not set")}";
             ReadOnlySpan<(string Key, string? Value, bool IsUsed, bool IsRequired, string Reason)> keys =
             [
                 ("tls.ca", tls.Ca, usesTls, false, security),
@@ -84,6 +96,9 @@ internal static class MirrorSourceKeys
                 ("sasl.passwordFile", sasl.PasswordFile, usesSasl, true, security),
                 ("sasl.tokenUrl", sasl.TokenUrl, usesTokens, true, mechanism),
                 ("sasl.scope", sasl.Scope, usesTokens, false, mechanism),
+                ("schemaRegistry.ca", registry.Ca, usesRegistry, false, url),
+                ("schemaRegistry.username", registry.Username, usesRegistry, false, url),
+                ("schemaRegistry.passwordFile", registry.PasswordFile, usesPassword, true, usesRegistry ? user : url),
             ];
             foreach (var (key, value, isUsed, isRequired, reason) in keys)
             {
@@ -108,6 +123,52 @@ internal static class MirrorSourceKeys
                 "The client certificate for mutual TLS, PEM, followed by any intermediate ones."
             ),
             Tls.FileKey("key", o => o.Key, (o, v) => o.Key = v, "Its private key, PEM, not encrypted.")
+        );
+
+    private static SectionKey<MirrorSourceOptions, MirrorSourceRegistryOptions> RegistrySection() =>
+        new(
+            "schemaRegistry",
+            o => o.SchemaRegistry,
+            "The registry whose schemas the mirror copies. At most one source can have it.",
+            Registry.Key(
+                "url",
+                new OptionalText(
+                    new Text("an http or https URL without credentials", static text =>
+                        Uri.TryCreate(text, UriKind.Absolute, out var url)
+                        && url is { Scheme: "http" or "https", UserInfo: "", Query: "" }
+                    )
+                    {
+                        MayContainSecret = true,
+                    }
+                ),
+                o => o.Url,
+                (o, v) => o.Url = v,
+                "Any registry with Confluent's REST API. Null copies no schemas."
+            ),
+            Registry.FileKey(
+                "ca",
+                o => o.Ca,
+                (o, v) => o.Ca = v,
+                "The trusted authorities, PEM. Null trusts the system's."
+            ),
+            Registry.TextKey(
+                "username",
+                "a name",
+                o => o.Username,
+                (o, v) => o.Username = v,
+                "The user or API key for HTTP Basic authentication. An http URL sends its password in clear text."
+            ),
+            Registry.FileKey(
+                "passwordFile",
+                o => o.PasswordFile,
+                (o, v) => o.PasswordFile = v,
+                "A file with the password. A change takes effect within seconds."
+            ),
+            new NamesKey<MirrorSourceRegistryOptions>(
+                "excludedSubjects",
+                o => o.ExcludedSubjects,
+                "The subjects to leave out; `*` matches any text. Their ids are still reserved."
+            )
         );
 
     private static SectionKey<MirrorSourceOptions, MirrorSourceSaslOptions> SaslSection() =>

@@ -60,15 +60,27 @@ internal static class SecretFileChecks
     internal static ReloadedSecret? OpenMirrorFiles(MirrorSourceOptions source, string path, ILogger logger)
     {
         var tls = source.Tls;
-        foreach (var (key, file) in new[] { ("ca", tls.Ca), ("certificate", tls.Certificate), ("key", tls.Key) })
-        {
-            if (file is not null && !File.Exists(file))
-                throw new BrokerStartException(
-                    $"{path}.tls.{key}: {(SecretFile.MayBeSecret(file) ? "the file" : file)} does not exist."
-                );
-        }
-
+        RequireFile($"{path}.tls.ca", tls.Ca);
+        RequireFile($"{path}.tls.certificate", tls.Certificate);
+        RequireFile($"{path}.tls.key", tls.Key);
         return source.Sasl.PasswordFile is { } password ? new($"{path}.sasl.passwordFile", password, logger) : null;
+    }
+
+    /// <summary>Like <see cref="OpenMirrorFiles"/>, for the source's schema registry.</summary>
+    internal static ReloadedSecret? OpenRegistryFiles(MirrorSourceOptions source, string path, ILogger logger)
+    {
+        RequireFile($"{path}.schemaRegistry.ca", source.SchemaRegistry.Ca);
+        return source.SchemaRegistry.PasswordFile is { } password
+            ? new($"{path}.schemaRegistry.passwordFile", password, logger)
+            : null;
+    }
+
+    private static void RequireFile(string key, string? file)
+    {
+        if (file is not null && !File.Exists(file))
+            throw new BrokerStartException(
+                $"{key}: {(SecretFile.MayBeSecret(file) ? "the file" : file)} does not exist."
+            );
     }
 
     /// <summary>Each reader throws a <see cref="BrokerStartException"/> whose message begins with the key.</summary>
@@ -92,7 +104,10 @@ internal static class SecretFileChecks
             yield return () => OAuthTokenValidator.Open(oauth, section, time, logger);
 
         foreach (var (index, source) in options.MirrorSources.Index())
+        {
             yield return () => OpenMirrorFiles(source, $"{MirrorSourceKeys.Name}.{index}", logger);
+            yield return () => OpenRegistryFiles(source, $"{MirrorSourceKeys.Name}.{index}", logger);
+        }
 
         var tiering = options.Tiering;
         yield return () => ReadStoreAuthorities(tiering);
