@@ -88,7 +88,7 @@ internal sealed record SchemaBody(
 /// <summary>A reference in a <see cref="SchemaBody"/>.</summary>
 internal sealed record ReferenceBody(string? Name, string? Subject, int? Version);
 
-/// <summary>The body of a request that sets a config or a mode.</summary>
+/// <summary>The body of a request that sets a config or a mode. Only a mirror sends the lists.</summary>
 internal sealed record SettingsBody(
     string? Compatibility,
     string? CompatibilityLevel,
@@ -102,7 +102,9 @@ internal sealed record SettingsBody(
     JsonElement DefaultMetadata,
     JsonElement OverrideMetadata,
     JsonElement DefaultRuleSet,
-    JsonElement OverrideRuleSet
+    JsonElement OverrideRuleSet,
+    List<int>? Versions,
+    List<string>? Subjects
 );
 
 [JsonSourceGenerationOptions(

@@ -50,6 +50,14 @@ internal sealed class RegistryService(
 
     internal SchemaRegistryMetrics Metrics => metrics;
 
+    /// <summary>The item of <c>mirrorSources</c> that has a registry; null if there is none.</summary>
+    internal string? SourceWithRegistry { get; init; }
+
+    private string? FollowedSource =>
+        services.Cluster.Image.Mirrors.GetValueOrDefault(SourceWithRegistry ?? "") is { IsStopped: false } mirror
+            ? mirror.Source
+            : null;
+
     private SchemaCoordinator Coordinator
     {
         get
@@ -256,6 +264,9 @@ internal sealed class RegistryService(
                 History = SchemaDecisions.HistoryOf(services.Cluster.Image),
                 NowMs = services.Now.UnixMs,
                 CheckFormatLevel = services.Cluster.Image.CheckFormatLevel,
+                FollowedSource = FollowedSource,
+                HasMoved = subject =>
+                    services.Cluster.Image.TryGetTopic(SubjectAccess.TopicOf(subject), out var own) && !own.IsMirrored,
                 Token = token,
             }
         );

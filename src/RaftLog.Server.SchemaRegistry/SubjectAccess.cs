@@ -66,7 +66,7 @@ internal sealed class SubjectAccess
             );
     }
 
-    private static string TopicOf(string subject) =>
+    internal static string TopicOf(string subject) =>
         subject.LastIndexOf('-') is > 0 and var dash && subject[dash..] is "-key" or "-value"
             ? subject[..dash]
             : subject;

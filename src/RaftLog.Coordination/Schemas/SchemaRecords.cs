@@ -24,7 +24,10 @@ public readonly record struct SubjectVersion(string Subject, int Version)
 }
 
 /// <summary>The schema id of a version, and whether the version is soft-deleted.</summary>
-public sealed record StoredVersion(int Id, bool Deleted = false);
+/// <param name="Id">The schema id.</param>
+/// <param name="Deleted">True after a soft deletion.</param>
+/// <param name="Mirror">The source from which a mirror has copied the version; null for this cluster's own.</param>
+public sealed record StoredVersion(int Id, bool Deleted = false, string? Mirror = null);
 
 /// <summary>A schema's dependency on a version of a subject.</summary>
 public sealed record StoredReference(string Name, string Subject, int Version);

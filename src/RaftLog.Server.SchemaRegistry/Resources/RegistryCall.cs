@@ -30,6 +30,14 @@ internal sealed class RegistryCall(RegistryRequest request, Dictionary<string, s
     /// <summary>Returns the error for a feature that needs a higher format level than the cluster's, or null.</summary>
     internal Func<int, string, string?> CheckFormatLevel { get; init; } = static (_, _) => null;
 
+    /// <summary>The source of the running mirror that follows a registry; null if there is none.</summary>
+    internal string? FollowedSource { get; init; }
+
+    /// <summary>
+    /// True for the subjects of a topic that this cluster's producers write. No mirror changes those.
+    /// </summary>
+    internal Predicate<string> HasMoved { get; init; } = static _ => false;
+
     internal required CancellationToken Token { get; init; }
 
     /// <summary>The committed state, at least as new as the request.</summary>
@@ -44,6 +52,9 @@ internal sealed class RegistryCall(RegistryRequest request, Dictionary<string, s
             ? (image.OwnSettings(SubjectOf(subject)).Alias is { Length: > 0 } alias ? alias : SubjectOf(subject))
         : pathValues.TryGetValue("{name}", out var name) ? SubjectOf(name)
         : "";
+
+    /// <summary>The source whose schemas the request copies; null for a client's request.</summary>
+    internal string? Mirror => pathValues.GetValueOrDefault("{mirror}");
 
     internal string Id => pathValues["{id}"];
 
@@ -111,6 +122,20 @@ internal sealed class RegistryCall(RegistryRequest request, Dictionary<string, s
 
         foreach (var name in (string[])["findTags", "ruleType"])
             Reject(name, request.Query(name).Any(static value => !string.IsNullOrEmpty(value)));
+    }
+
+    /// <summary>A change here would conflict with the source's next version, or be undone.</summary>
+    internal void RequireNotMirrored()
+    {
+        if (
+            FollowedSource is not null
+            && MirroredSchemas.SourceOf(Image, Subject) == FollowedSource
+            && !HasMoved(Subject)
+        )
+            throw new RegistryException(
+                RegistryError.OperationNotPermitted,
+                $"Subject '{Subject}' is in read-only mode, because it is mirrored from '{FollowedSource}'. Change it in that registry, or promote its topic."
+            );
     }
 
     internal IEnumerable<SubjectVersion> Visible(IEnumerable<SubjectVersion> versions, bool withDeleted) =>

@@ -120,7 +120,7 @@ internal static class RegistryRoutes
     internal static (RegistryRoute Route, Dictionary<string, string> Values) Match(RegistryRequest request)
     {
         var (path, segments) = (request.Path, SegmentsOf(request.Target));
-        var routes = RoutesOf(segments);
+        var routes = RoutesOf(request.Sender is null ? [.. All, .. MirrorRoutes.All] : All, segments);
         if (routes.Length == 0)
             throw new RegistryException(
                 RegistryError.UnknownRoute,
@@ -135,15 +135,15 @@ internal static class RegistryRoutes
     }
 
     internal static string LabelOf(string method, string target) =>
-        Array.Find(RoutesOf(SegmentsOf(target)), route => route.Method == method)?.Template ?? "unknown";
+        Array.Find(RoutesOf(All, SegmentsOf(target)), route => route.Method == method)?.Template ?? "unknown";
 
     private static string[] SegmentsOf(string target) =>
         target.Split('?', 2)[0].Trim('/') is { Length: > 0 } path
             ? Array.ConvertAll(path.Split('/'), Uri.UnescapeDataString)
             : [];
 
-    private static RegistryRoute[] RoutesOf(string[] segments) =>
-        Array.FindAll(All, route =>
+    private static RegistryRoute[] RoutesOf(RegistryRoute[] routes, string[] segments) =>
+        Array.FindAll(routes, route =>
             route.Segments.Length == segments.Length
             && route.Segments.Zip(segments).All(static each => each.First[0] == '{' || each.First == each.Second)
         );

@@ -6,6 +6,8 @@ namespace RaftLog.Server.SchemaRegistry.Resources;
 /// <summary>The routes under <c>/config</c> and <c>/mode</c>, for the registry and for a subject.</summary>
 internal static class SettingsResource
 {
+    private const string LevelKind = "compatibility level";
+
     private static readonly string[] Modes =
     [
         SubjectSettings.ReadWrite,
@@ -52,24 +54,10 @@ internal static class SettingsResource
             "a compatibilityPolicy other than STRICT",
             body.CompatibilityPolicy?.ToUpperInvariant() is not (null or "STRICT")
         );
-        var config = new SubjectSettings(
-            body.Compatibility ?? body.CompatibilityLevel,
-            body.Normalize,
-            body.CompatibilityGroup is { Length: > 0 } group
-                ? RegistryCall.RequireName(group, "compatibilityGroup", RegistryError.InvalidCompatibility)
-                : body.CompatibilityGroup,
-            body.Alias is { Length: > 0 } alias ? RegistryCall.SubjectOf(alias) : body.Alias
-        );
-        if (config.Compatibility is not null || config == SubjectSettings.None)
-            config = config with
-            {
-                Compatibility = OneOf(
-                    CompatibilityChecks.Levels,
-                    config.Compatibility,
-                    "compatibility level",
-                    RegistryError.InvalidCompatibility
-                ),
-            };
+        var config = ReadConfig(body);
+        if (config == SubjectSettings.None)
+            throw Invalid(CompatibilityChecks.Levels, LevelKind, RegistryError.InvalidCompatibility);
+        call.RequireNotMirrored();
         if (config.Alias is { Length: > 0 })
             call.Access.Require(AclOperation.AlterConfigs, config.Alias);
         await call.Store.DecideAsync(image => SchemaDecisions.SetConfig(image, call.Subject, config));
@@ -77,6 +65,19 @@ internal static class SettingsResource
         call.Change = string.Join(", ", json.Select(static each => $"{each.Key}={each.Value}"));
         return RegistryResponse.Of(json);
     }
+
+    /// <summary>Returns the config keys that RaftLog has.</summary>
+    internal static SubjectSettings ReadConfig(SettingsBody body) =>
+        new(
+            (body.Compatibility ?? body.CompatibilityLevel) is { } level
+                ? OneOf(CompatibilityChecks.Levels, level, LevelKind, RegistryError.InvalidCompatibility)
+                : null,
+            body.Normalize,
+            body.CompatibilityGroup is { Length: > 0 } group
+                ? RegistryCall.RequireName(group, "compatibilityGroup", RegistryError.InvalidCompatibility)
+                : body.CompatibilityGroup,
+            body.Alias is { Length: > 0 } alias ? RegistryCall.SubjectOf(alias) : body.Alias
+        );
 
     internal static async Task<RegistryResponse> SetModeAsync(RegistryCall call)
     {
@@ -90,12 +91,14 @@ internal static class SettingsResource
         return RegistryResponse.Of(ModeOf(mode));
     }
 
-    internal static async Task<RegistryResponse> DeleteConfigAsync(RegistryCall call) =>
-        RegistryResponse.Of(
-            ConfigOf(
-                await RemoveAsync(call, HasConfig(call), image => SchemaDecisions.SetConfig(image, call.Subject, null))
-            )
+    internal static async Task<RegistryResponse> DeleteConfigAsync(RegistryCall call)
+    {
+        call.RequireNotMirrored();
+        var removed = await RemoveAsync(call, HasConfig(call), image =>
+            SchemaDecisions.SetConfig(image, call.Subject, null)
         );
+        return RegistryResponse.Of(ConfigOf(removed));
+    }
 
     internal static async Task<RegistryResponse> DeleteModeAsync(RegistryCall call) =>
         RegistryResponse.Of(
@@ -128,10 +131,10 @@ internal static class SettingsResource
 
     private static string OneOf(string[] allowed, string? value, string kind, RegistryError error) =>
         Array.Find(allowed, each => each.Equals(value, StringComparison.OrdinalIgnoreCase))
-        ?? throw new RegistryException(
-            error,
-            $"Invalid {kind}. Set \"{kind.Split(' ')[0]}\" to one of {string.Join(", ", allowed)}."
-        );
+        ?? throw Invalid(allowed, kind, error);
+
+    private static RegistryException Invalid(string[] allowed, string kind, RegistryError error) =>
+        new(error, $"Invalid {kind}. Set \"{kind.Split(' ')[0]}\" to one of {string.Join(", ", allowed)}.");
 
     private static JsonObject ModeOf(string? mode) => new() { ["mode"] = mode };
 

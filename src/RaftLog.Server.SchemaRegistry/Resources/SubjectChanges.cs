@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using RaftLog.Configs;
 using RaftLog.Protocol;
 
 namespace RaftLog.Server.SchemaRegistry.Resources;
@@ -26,11 +25,8 @@ internal static class SubjectChanges
                 );
             if (existing.Version > 0)
                 return await RegisteredAsync(call, schema, existing);
-            if (
-                schema.Parsed.NewSyntax is { } syntax
-                && call.CheckFormatLevel(ClusterFeatures.ProtobufFeaturesLevel, syntax) is { } tooEarly
-            )
-                throw new RegistryException(RegistryError.InvalidSchema, tooEarly);
+            call.RequireNotMirrored();
+            schema.RequireFormatLevel(call);
 
             // All subjects share the ids, so choosing an id needs more than access to one subject.
             if (SchemaDecisions.RequireWritable(call.Image, call.Subject) == SubjectSettings.Import)
@@ -136,6 +132,7 @@ internal static class SubjectChanges
         Func<SchemaImage, bool, SchemaDecision<int[]>> decide
     )
     {
+        call.RequireNotMirrored();
         var isPermanent = call.Flag("permanent");
         var versions = await call.Store.DecideAsync(image => decide(image, isPermanent));
         call.Change = $"{(isPermanent ? "permanently deleted" : "soft-deleted")} versions {string.Join(',', versions)}";

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using RaftLog.Configs;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Schemas;
@@ -81,6 +82,16 @@ internal sealed record SubmittedSchema(SchemaBody Body, ParsedSchema Parsed, Sto
             throw new RegistryException(RegistryError.InvalidSchema, $"Invalid schema: {conflict}.");
     }
 
+    /// <exception cref="RegistryException">Some broker of the cluster cannot parse the schema.</exception>
+    internal void RequireFormatLevel(RegistryCall call)
+    {
+        if (
+            Parsed.NewSyntax is { } syntax
+            && call.CheckFormatLevel(ClusterFeatures.ProtobufFeaturesLevel, syntax) is { } tooEarly
+        )
+            throw new RegistryException(RegistryError.InvalidSchema, tooEarly);
+    }
+
     private static SubmittedSchema Read(RegistryCall call)
     {
         var body = call.ReadBody(RegistryJson.Default.SchemaBody);
@@ -93,7 +104,7 @@ internal sealed record SubmittedSchema(SchemaBody Body, ParsedSchema Parsed, Sto
         RegistryCall.Reject("schemaTagsToRemove", Prune(body.SchemaTagsToRemove) is not null);
         RegistryCall.Reject("propagateSchemaTags", body.PropagateSchemaTags == true);
         var settings = call.Image.EffectiveSettings(call.Subject);
-        var isImport = settings.Mode == SubjectSettings.Import;
+        var isImport = settings.Mode == SubjectSettings.Import || call.Mirror is not null;
         var normalizes = call.Flag("normalize") || (settings.Normalize == true && !isImport);
         var type = string.IsNullOrEmpty(body.SchemaType) ? ParsedSchema.AvroType : body.SchemaType;
         var metadata = Prune(body.Metadata)?.ToJsonString();

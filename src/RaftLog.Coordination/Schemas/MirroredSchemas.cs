@@ -1,0 +1,146 @@
+using static RaftLog.Coordination.Schemas.SchemaDecisions;
+
+namespace RaftLog.Coordination.Schemas;
+
+/// <summary>
+/// The decisions by which a registry follows the registry of a mirror's source (ADR 0041). They ignore modes, and keep
+/// one invariant: an id that this registry has ever served keeps its schema. Only copied versions are changed.
+/// </summary>
+public static class MirroredSchemas
+{
+    /// <summary>Returns the source that a subject is copied from, or null.</summary>
+    public static string? SourceOf(SchemaImage image, string subject) =>
+        image
+            .Subjects.GetValueOrDefault(subject)
+            ?.Values.Select(static each => each.Mirror)
+            .LastOrDefault(static each => each is not null);
+
+    /// <summary>Keeps this cluster's own registrations away from the ids that the source may assign.</summary>
+    public static SchemaDecision<bool> ReserveIds(SchemaImage image, int sourceHighestId) =>
+        new(Reserve(image, LastIdToReserve(sourceHighestId)), true);
+
+    /// <summary>Stores a version of the source. The result is false if its references must be read again.</summary>
+    /// <param name="image">The registry.</param>
+    /// <param name="registration">Has the id and the version number.</param>
+    /// <param name="source">The mirror's source.</param>
+    /// <param name="isDeleted">True if the version is soft-deleted.</param>
+    /// <exception cref="RegistryException">The id or the version has another schema here.</exception>
+    public static SchemaDecision<bool> Copy(SchemaImage image, Registration registration, string source, bool isDeleted)
+    {
+        if (ContentOf(image, registration) is not var (key, id, records))
+            return new([], false);
+        if (image.Find(key) is { } replaced && replaced.Id != id)
+            records.AddRange(
+                replaced.Mirror == source
+                    ? Archive(image, key, replaced.Id)
+                    : throw NotPermitted($"This cluster has its own {key}, with the id {replaced.Id}.")
+            );
+        var version = new StoredVersion(id, isDeleted, source);
+        if (image.Find(key) != version)
+            records.Add(new SchemaVersionRecord(key, version));
+        return new(records, true);
+    }
+
+    /// <summary>
+    /// Like <see cref="Copy"/>, for a subject that has moved here. It is not changed, but the id is kept.
+    /// </summary>
+    public static SchemaDecision<bool> CopyId(SchemaImage image, Registration registration)
+    {
+        if (ContentOf(image, registration) is not var (key, id, records))
+            return new([], false);
+        if (!image.UsesOf(id, withDeleted: true).Any())
+            records.Add(new SchemaVersionRecord(ArchiveKeyOf(key.Subject, id), new(id, Deleted: true)));
+        return new(records, true);
+    }
+
+    /// <summary>
+    /// Replaces a config, and soft-deletes the copied versions that the source has deleted permanently. The empty
+    /// subject stands for the whole registry.
+    /// </summary>
+    /// <param name="image">The registry.</param>
+    /// <param name="subject">The subject.</param>
+    /// <param name="config">The source's config.</param>
+    /// <param name="versions">The numbers of the source's versions, including soft-deleted ones.</param>
+    /// <param name="source">The mirror's source.</param>
+    /// <exception cref="RegistryException">All versions of the subject are this cluster's own.</exception>
+    public static SchemaDecision<bool> Follow(
+        SchemaImage image,
+        string subject,
+        SubjectSettings config,
+        IReadOnlyCollection<int> versions,
+        string source
+    )
+    {
+        if (image.Subjects.ContainsKey(subject) && SourceOf(image, subject) is null)
+            throw NotPermitted($"This cluster has its own subject '{subject}'.");
+        var removed =
+            from key in image.VersionsOf(subject)
+            where image.Find(key)?.Mirror == source && !versions.Contains(key.Version)
+            select new SchemaVersionRecord(key, new(image.IdOf(key), Deleted: true, source));
+        var settings = config with { Mode = image.OwnSettings(subject).Mode };
+        return new([.. removed, .. Store(image, subject, settings).Records], true);
+    }
+
+    /// <summary>Soft-deletes the copied subjects that the source has deleted permanently.</summary>
+    public static SchemaDecision<bool> RemoveSubjects(SchemaImage image, Predicate<string> isGone, string source) =>
+        new(
+            [
+                .. from subject in image.Subjects.Keys
+                where SourceOf(image, subject) == source && isGone(subject)
+                from record in Follow(image, subject, SubjectSettings.None, [], source).Records
+                select record,
+            ],
+            true
+        );
+
+    /// <summary>
+    /// Returns the records that store the schema under its id; null if its references must be read again.
+    /// </summary>
+    private static (SubjectVersion Key, int Id, List<SchemaRecord> Records)? ContentOf(
+        SchemaImage image,
+        Registration registration
+    )
+    {
+        if (registration is not { Id: > 0 and var id, Version: > 0 and var number })
+            throw new RegistryException(RegistryError.InvalidSchema, "The id and the version must be positive.");
+        if (!IsCurrent(image, registration))
+            return null;
+        var records = Reserve(image, id);
+        if (!image.Schemas.ContainsKey(id))
+            records.Add(new SchemaContentRecord(id, registration.Schema with { Layout = null }));
+        else if (!EqualIds(image, registration, isImport: true).Contains(id))
+            throw NotPermitted($"The id {id} belongs to a different schema in this cluster.");
+        return (new(registration.Subject, number), id, records);
+    }
+
+    private static SubjectVersion ArchiveKeyOf(string subject, int id) => new($"replaced.{subject}", id);
+
+    /// <summary>
+    /// The source has deleted a version permanently, and reused its number. Copied records may have the old id, so it
+    /// moves to a soft-deleted version of another subject, and so do the references to it. A schema that is rewritten
+    /// gets fingerprints of its own, because the same text with the old references now has another meaning.
+    /// </summary>
+    private static IEnumerable<SchemaRecord> Archive(SchemaImage image, SubjectVersion key, int id)
+    {
+        var archive = ArchiveKeyOf(key.Subject, id);
+        yield return new SchemaVersionRecord(archive, new(id, Deleted: true));
+        foreach (var referrer in image.ReferrersOf(key, withDeleted: true).Select(image.IdOf).Distinct().Order())
+        {
+            var schema = image.Schemas[referrer];
+            var references = schema.References.Select(each =>
+                (each.Subject, each.Version) == (key.Subject, key.Version)
+                    ? new(each.Name, archive.Subject, archive.Version)
+                    : each
+            );
+            yield return new SchemaContentRecord(
+                referrer,
+                schema with
+                {
+                    References = [.. references],
+                    Fingerprint = schema.Uuid,
+                    NormalizedFingerprint = schema.Uuid,
+                }
+            );
+        }
+    }
+}
