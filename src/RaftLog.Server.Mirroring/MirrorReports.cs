@@ -6,14 +6,12 @@ namespace RaftLog.Server.Mirroring;
 /// <param name="Groups">The number of groups whose offsets were copied; null before the first copy.</param>
 /// <param name="GroupsCopiedAtMs">The time at which those offsets were read.</param>
 /// <param name="CheckpointAtMs">The time of the last complete checkpoint; null before this controller's first.</param>
-/// <param name="StartedAtMs">The time at which this controller began to follow the source.</param>
 internal sealed record ControllerFindings(
     string Source,
     IReadOnlyList<MirrorProblem> Problems,
     int? Groups = null,
     long? GroupsCopiedAtMs = null,
-    long? CheckpointAtMs = null,
-    long? StartedAtMs = null
+    long? CheckpointAtMs = null
 );
 
 /// <summary>One broker's report on all mirrors.</summary>

@@ -10,6 +10,7 @@ using RaftLog.Server.CoordinatorRuntime.Shares;
 using RaftLog.Server.Mirroring.Calls;
 using RaftLog.Server.Mirroring.Controlling;
 using RaftLog.Server.Mirroring.Copying;
+using RaftLog.Server.Mirroring.Schemas;
 using RaftLog.Server.Mirroring.Sources;
 using RaftLog.Server.Observability;
 
@@ -47,15 +48,15 @@ internal sealed class MirrorService : IAsyncDisposable
         var memory = new CopyMemory(services.MemoryBytesMax);
         foreach (var (index, configured) in sources.Index())
         {
-            var (options, watch) = SourceClientOptions.Of(
-                configured,
-                $"{MirrorSourceKeys.Name}.{index}",
-                services.Time,
-                services.Logger
-            );
+            var path = $"{MirrorSourceKeys.Name}.{index}";
+            var (options, watch) = SourceClientOptions.Of(configured, path, services.Time, services.Logger);
+            var password = SecretFileChecks.OpenRegistryFiles(configured, path, services.Logger);
+            var schemas = configured.SchemaRegistry.Url is null
+                ? null
+                : new SchemaFollower(configured.Name, configured.SchemaRegistry, password, services);
             var source = _sources[configured.Name] = new SourceCluster(configured.Name, options, watch);
             _copiers[source.Name] = new SourceCopier(source, memory, services);
-            _controllers[source.Name] = new SourceController(source, _calls, _offsets, services);
+            _controllers[source.Name] = new SourceController(source, schemas, _calls, _offsets, services);
         }
 
         _controller = new MirrorController(_controllers, _calls, services);
@@ -129,9 +130,7 @@ internal sealed class MirrorService : IAsyncDisposable
             CheckpointAges =
             [
                 .. from each in _controller.Findings ?? []
-                let sinceMs = each.CheckpointAtMs ?? each.StartedAtMs
-                where sinceMs is not null
-                select (each.Source, _services.NowMs - sinceMs.Value),
+                select (each.Source, (_services.NowMs - each.CheckpointAtMs) ?? double.PositiveInfinity),
             ],
         };
 
@@ -193,7 +192,10 @@ internal sealed class MirrorService : IAsyncDisposable
             { Promotion: { } promotion } => new(Receipt: await _controller.PromoteAsync(source, promotion, ct)),
             { Offsets: { } offsets } => new(Offsets: await _offsets.WriteAsync(offsets, request.ShareGroups ?? [])),
             { Trims: { } trims } => new(Starts: await TrimAsync(source, trims)),
-            { MinOffsets: { } minOffsets } => await RaiseAsync(minOffsets),
+            { MinOffsets: { } minOffsets } => new(
+                Problem: await _offsets.RaiseAsync(minOffsets, request.NewPartitions ?? [])
+            ),
+            { CompactionLimits: { } limits } => LimitCompaction(limits),
             { ListsOffsets: true } => await _offsets.ListAsync(),
             { Probes: true } => await ProbeAsync(source, ct),
             _ => new(Report: new([.. LedPartitions().Select(Describe)], _controller.Findings)),
@@ -221,9 +223,15 @@ internal sealed class MirrorService : IAsyncDisposable
         ];
     }
 
-    private async Task<MirrorResponse> RaiseAsync(IReadOnlyList<MirroredOffset> minOffsets)
+    /// <summary>Followers keep the limits too, because they may lead before the next round.</summary>
+    private MirrorResponse LimitCompaction(IReadOnlyList<PartitionCompactionLimit> limits)
     {
-        await _offsets.RaiseAsync(minOffsets);
+        foreach (var each in limits)
+        {
+            if (_services.Partitions.TryGet(new RaftGroupId(each.TopicId, each.Partition), out var partition))
+                partition.Mirror.LimitCompaction(new(new Offset(each.End), each.MinLagMs, each.DeleteRetentionMs));
+        }
+
         return new();
     }
 

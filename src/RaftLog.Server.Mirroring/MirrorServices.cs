@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.SchemaRegistry;
 
 namespace RaftLog.Server.Mirroring;
 
@@ -9,6 +11,11 @@ internal sealed record MirrorServices
     public required IClusterMetadata Cluster { get; init; }
 
     public required IPartitionLookup Partitions { get; init; }
+
+    public required RegistryService Schemas { get; init; }
+
+    /// <summary>The APIs that this broker advertises.</summary>
+    public required IReadOnlyList<ApiVersionsResponse.ApiVersion> Apis { get; init; }
 
     public required PayloadPool Payloads { get; init; }
 

@@ -10,6 +10,7 @@ namespace RaftLog.Server.Mirroring;
 internal static class Problems
 {
     internal const string OtherClusterCode = "otherCluster";
+    internal const string SchemaConflictCode = "schemaConflict";
 
     private const string CopyAgain =
         "The copied records are kept. To use them, run 'raftlog mirror promote' with --topics and --force. To copy the topic again, delete it in this cluster.";
@@ -124,12 +125,33 @@ internal static class Problems
             "Add that ACL at the source, or name each group with 'raftlog mirror start --groups'."
         );
 
+    internal static MirrorProblem TopicsHidden { get; } =
+        Warning(
+            "topicsHidden",
+            "The mirror's user lacks Describe on these topic names, so the source does not list such topics. If any exist, they are not copied.",
+            "Let that user read them at the source, or leave them out with 'raftlog mirror start --exclude' or '--topics'."
+        );
+
+    internal static MirrorProblem ShareGroupOnlyHere { get; } =
+        Warning(
+            "shareGroupOnlyHere",
+            "The share group has a position in a mirrored topic and no members, and the source does not list it. After the promotion it can hold back that topic's retention.",
+            "If it was deleted at the source, delete it here too with 'raftlog group delete'."
+        );
+
     internal static MirrorProblem OffsetsHeld { get; } =
         Warning(
             "offsetsHeld",
             "The next checkpoint waits until these partitions have caught up, and their transactions have ended. Group offsets and trims are held back meanwhile.",
             "Wait, solve the partitions' problems, or exclude their topics. After a forced promotion, groups would repeat more records, and a new group would have no offsets."
         );
+
+    internal static MirrorProblem CheckpointStalled { get; } =
+        OffsetsHeld with
+        {
+            Severity = Severity.Error,
+            IsTransient = true,
+        };
 
     internal static MirrorProblem ShareGroups { get; } =
         Warning(
@@ -149,8 +171,64 @@ internal static class Problems
     internal static MirrorProblem SchemasNotCopied { get; } =
         Warning(
             "schemasNotCopied",
-            "The source has a schema registry, and a mirror copies no schemas. Records with a newer schema cannot be decoded here.",
-            "Run 'raftlog schema import' after each new schema, and before the promotion."
+            "The source has a schema registry, which the mirror does not follow. Records with a newer schema cannot be decoded here.",
+            $"Set the source's schemaRegistry.url in {MirrorSourceKeys.Name}. Or run 'raftlog schema import' after each new schema."
+        );
+
+    internal static MirrorProblem SchemasBehind { get; } =
+        Warning(
+            "schemasBehind",
+            "The checkpoint waits for a scan of the source's schema registry.",
+            "Wait. If this lasts, check that registry's response times and rate limit."
+        );
+
+    internal static MirrorProblem SubjectsHidden { get; } =
+        Warning(
+            "subjectsHidden",
+            "The source's registry has schemas that the mirror's user may not read. They are not copied, so their records cannot be decoded here.",
+            "Let that user read all subjects, unless no mirrored topic uses those schemas."
+        );
+
+    internal static MirrorProblem SubjectMoved { get; } =
+        Warning(
+            "subjectMoved",
+            "The subject belongs to a topic that is writable here, and has other versions at the source. Only their ids are copied.",
+            "Register that topic's schemas in this cluster only."
+        );
+
+    internal static MirrorProblem DeadLettersStay { get; } =
+        Error(
+            "deadLettersStay",
+            "A share group of the promoted topics writes its dead letters to this topic, which would stay read-only.",
+            "Add the topic to --topics."
+        );
+
+    internal static MirrorProblem NoLongerExcluded { get; } =
+        Warning(
+            "noLongerExcluded",
+            "The mirror has left these topics out so far. --exclude replaces the earlier patterns, so they are now selected.",
+            "To leave them out, repeat the earlier patterns in --exclude."
+        );
+
+    internal static MirrorProblem SplitGroup { get; } =
+        Warning(
+            "splitGroup",
+            "The group also has offsets in topics that stay mirrored. Once it joins or commits here, those are no longer copied.",
+            "Promote all of its topics before you move it."
+        );
+
+    internal static MirrorProblem OffsetsNotRaised { get; } =
+        Warning(
+            "offsetsNotRaised",
+            "A broker did not raise its groups' offsets to the log start offsets. A group whose offset is lower follows auto.offset.reset.",
+            "Before you start the consumers, check their offsets with 'raftlog group lag'."
+        );
+
+    internal static MirrorProblem MissingApis { get; } =
+        Warning(
+            "missingApis",
+            "The source serves these APIs or versions, and this cluster does not.",
+            "Check that no client needs them. The source's RequestsPerSec metrics count each API and version."
         );
 
     internal static MirrorProblem FewerReplicas { get; } =
@@ -201,6 +279,9 @@ internal static class Problems
             "The source has records that were not copied before the promotion.",
             "Find their producer, and move it here. 'raftlog mirror status --partitions' shows their offsets; 'raftlog topic copy --from' appends them."
         );
+
+    internal static bool HasErrors(IEnumerable<MirrorProblem> problems) =>
+        problems.Any(static each => each.Severity == Severity.Error);
 
     internal static MirrorProblem NotConfigured(NodeId broker, string source) =>
         Error(
@@ -295,6 +376,55 @@ internal static class Problems
             "offsetsNotCopied",
             $"The group's offsets are not copied: {Phrases.WithPeriod(reason)}",
             "The copy is repeated every few seconds."
+        );
+
+    internal static MirrorProblem LowerLimit(string name, long source, long own) =>
+        Warning(
+            "lowerLimit",
+            $"The broker config {name} is {source} at the source, and only {own} here.",
+            "Raise it here, or check that no application depends on it."
+        );
+
+    internal static MirrorProblem LimitsUnknown(string detail) =>
+        Warning(
+            "limitsUnknown",
+            $"The brokers' configs are not compared. {detail}",
+            "Give the mirror's user DescribeConfigs on the cluster, or compare offsets.retention.minutes and transaction.max.timeout.ms yourself."
+        );
+
+    internal static MirrorProblem RegistryUnreadable(string detail) =>
+        Error(
+            "registryUnreadable",
+            $"The source's schemas cannot be read. {detail}",
+            $"Check that registry, and the source's schemaRegistry keys in {MirrorSourceKeys.Name}."
+        );
+
+    internal static MirrorProblem SchemasNotStored(string detail) =>
+        Transient(
+            "schemasNotStored",
+            $"This cluster's registry does not store the source's schemas: {detail}",
+            "See 'raftlog cluster health', and finish any upgrade. The copy is repeated every few seconds."
+        );
+
+    internal static MirrorProblem SchemaConflict(string detail) =>
+        Error(
+            SchemaConflictCode,
+            $"A schema is not copied: {detail}",
+            "Stop the mirror, delete this cluster's version permanently, and start the mirror. Or add the subject to schemaRegistry.excludedSubjects."
+        );
+
+    internal static MirrorProblem SchemaRejected(string detail) =>
+        Error(
+            "schemaRejected",
+            $"A schema is not copied: {detail}",
+            "Records with its id cannot be decoded here. To continue without it, add the subject to schemaRegistry.excludedSubjects."
+        );
+
+    internal static MirrorProblem UnsupportedSchemaConfig(string key) =>
+        Warning(
+            "rejectedConfig",
+            $"The registry's config {key} is not copied, because RaftLog does not have it.",
+            "Check that the applications do not depend on it."
         );
 
     private static MirrorProblem Error(string code, string message, string advice) =>

@@ -13,7 +13,7 @@ internal sealed record MirrorSample(
 )
 {
     /// <summary>On the controller, the time in ms since each running mirror's last complete checkpoint.</summary>
-    internal List<(string Source, long AgeMs)> CheckpointAges { get; init; } = [];
+    internal List<(string Source, double AgeMs)> CheckpointAges { get; init; } = [];
 
     /// <summary>The errors of the partitions, and those that the controller has found.</summary>
     internal IEnumerable<(string Source, MirrorProblem Problem)> Errors =>
@@ -76,7 +76,7 @@ internal sealed class MirrorMetrics
         _checkpointAge = new(
             factory.CreateGauge(
                 "raftlog_mirror_checkpoint_age_seconds",
-                "On the controller, the time since a mirror's last complete checkpoint of records, offsets and trims.",
+                "On the controller, the time since a mirror's last complete checkpoint. +Inf until this controller has completed one.",
                 "source"
             )
         );

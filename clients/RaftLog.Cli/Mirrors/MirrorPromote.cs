@@ -49,6 +49,12 @@ internal sealed class MirrorPromote : Verb
         var before = await ReadPartitionsAsync(api, request);
         var subject =
             $"{DisplayFormat.Count(before.DistinctBy(static each => each.Topic).Count(), "topic")} of the mirror of {api.Source}";
+        if (request.Force && before.Exists(static each => each.State < MirrorCondition.Promoting))
+            run.Terminal.WriteInfo(
+                (await MirrorApi.ListAsync(run, withPartitions: false))
+                    .Items.Where(each => each.Source == api.Source)
+                    .Select(DescribeCheckpoint)
+            );
         if (!run.IsDryRun && !run.Get(run.Root.Globals.Yes))
         {
             var plan = request.Force

@@ -17,6 +17,11 @@ internal static class MirrorRows
     internal static MirrorProblem? FirstError(IEnumerable<MirrorProblem> problems) =>
         problems.FirstOrDefault(static each => each.Severity == Severity.Error);
 
+    internal static string DescribeCheckpoint(MirrorDetail mirror) =>
+        TimeOf(mirror.CheckpointAt) is { } checkpoint
+            ? $"The last complete checkpoint is from {((Cell)checkpoint).Text}. A failover can lose later records, and repeats later work."
+            : "No complete checkpoint is known, so a failover may lose records and group offsets of any age.";
+
     internal static Row RowOf(MirrorPartition partition) =>
         new()
         {

@@ -98,10 +98,8 @@ internal sealed class MirrorStatus : Verb
             : "";
         yield return $"Mirror of {mirror.Source}: {NameOf(mirror.State)}, lag {(mirror.Lag is { } lag ? Phrases.RecordCount(lag) : "unknown")}.";
         yield return $"Topics {string.Join(',', settings.Topics ?? [])}{excluded}; groups {(settings.Groups is [_, ..] groups ? string.Join(',', groups) : "none")}{rate}.";
-        if (TimeOf(mirror.CheckpointAt) is { } checkpoint)
-            yield return $"The last complete checkpoint is from {((Cell)checkpoint).Text}. A failover can lose later records, and repeats later work.";
-        else if (mirror.State <= MirrorCondition.Copying)
-            yield return "No complete checkpoint is known, so a failover may lose records and group offsets of any age.";
+        if (mirror.CheckpointAt is not null || mirror.State <= MirrorCondition.Copying)
+            yield return DescribeCheckpoint(mirror);
         if (mirror is { Groups: { } count, GroupsCopiedAt: not null })
             yield return $"The offsets of {DisplayFormat.Count(count, "group")} were copied at {((Cell)TimeOf(mirror.GroupsCopiedAt)).Text}.";
         List<Row> rows = PartitionsOf(mirror).Any()

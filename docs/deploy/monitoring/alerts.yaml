@@ -383,7 +383,7 @@ groups:
           description: raftlog mirror status names the partitions or groups that hold it back, such as one with an open transaction.
 
       - alert: RaftLogMirrorFails
-        expr: sum by (job, namespace, source, code) (raftlog_mirror_errors{code!="sourceAhead"}) > 0
+        expr: sum by (job, namespace, source, code) (raftlog_mirror_errors{code!~"sourceAhead|offsetsHeld"}) > 0
         for: 5m
         labels: { severity: warning, problem: mirrorFails }
         annotations:

@@ -326,6 +326,21 @@ public sealed class GroupMachine
         return decision;
     }
 
+    /// <summary>Responds with a dictionary of the share groups without members, and the ids of their topics.</summary>
+    public GroupDecision DecideListIdleShareGroups(IRequestHandle handle)
+    {
+        var decision = _context.Decision.Begin();
+        var idle = _context.Groups.Values.OfType<ShareGroup>().Where(static group => group.MembersCount == 0);
+        decision.Respond(
+            handle,
+            idle.ToDictionary(
+                static group => group.Id,
+                static group => group.Topics.Select(static topic => topic.TopicId).ToList()
+            )
+        );
+        return decision;
+    }
+
     /// <summary>Raises the copied offsets that are below their partitions' log start offsets.</summary>
     public GroupDecision DecideRaiseMirroredOffsets(IRequestHandle handle, IReadOnlyList<MirroredOffset> starts)
     {
@@ -347,6 +362,32 @@ public sealed class GroupMachine
     {
         var decision = _context.Decision.Begin();
         decision.Respond(handle, MirroredOffsets.Copy(_context, groupId, offsets, now.UnixMs));
+        return decision;
+    }
+
+    /// <summary>Adds the missing offsets of copied groups in a forced promotion.</summary>
+    public GroupDecision DecideFillMirroredOffsets(
+        IRequestHandle handle,
+        IReadOnlyList<MirroredOffset> starts,
+        long nowMs
+    )
+    {
+        var decision = _context.Decision.Begin();
+        MirroredOffsets.Fill(_context, starts, nowMs);
+        decision.Respond(handle, new MirroredOffsetsResult());
+        return decision;
+    }
+
+    /// <summary>
+    /// Deletes a consumer group that only a mirror has written, because its id is now a share group's.
+    /// </summary>
+    public GroupDecision DecideDeleteMirrored(IRequestHandle handle, string groupId)
+    {
+        var decision = _context.Decision.Begin();
+        if (MirroredOffsets.IsOnlyCopied(_context, groupId))
+            _administration.DecideDelete(new GroupCaller(handle, Version: 0, ClientId: "", ClientHost: ""), groupId);
+        else
+            decision.Respond(handle, new MirroredOffsetsResult());
         return decision;
     }
 

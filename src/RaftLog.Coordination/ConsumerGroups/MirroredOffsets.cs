@@ -118,6 +118,30 @@ internal static class MirroredOffsets
             context.Decision.Append(record);
     }
 
+    /// <summary>
+    /// Gives the groups that have copied offsets in a topic an offset in these partitions of it, if they lack one.
+    /// Their first commit there may be newer than the checkpoint, and <c>latest</c> would skip the records.
+    /// </summary>
+    internal static void Fill(GroupContext context, IReadOnlyList<MirroredOffset> starts, long nowMs)
+    {
+        var byTopic = starts.ToLookup(static each => each.Topic);
+        foreach (var (groupId, copied) in List(context))
+        {
+            var missing = copied
+                .Select(static each => each.Topic)
+                .Distinct()
+                .SelectMany(topic => byTopic[topic])
+                .Where(each => context.Offsets.Find(groupId, each.Topic, each.Partition) is null);
+            Copy(context, groupId, [.. missing], nowMs);
+        }
+    }
+
+    /// <summary>True if the group exists only because offsets were copied into it.</summary>
+    internal static bool IsOnlyCopied(GroupContext context, string groupId) =>
+        context.TryFind(groupId, out _)
+        && !HasHadMembers(context, groupId)
+        && context.Offsets.Unsorted(groupId).All(static each => each.Committed.IsMirrored);
+
     private static bool HasHadMembers(GroupContext context, string groupId) =>
         context.TryFind(groupId, out var group) && group is not ClassicGroup { IsEmpty: true, ProtocolType: "" };
 }

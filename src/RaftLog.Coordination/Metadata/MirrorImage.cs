@@ -28,6 +28,12 @@ public sealed record MirrorImage(string Source, string ClusterId)
     /// <summary>True for the brokers' own topics, which are never mirrored.</summary>
     public static bool IsReserved(string topic) => topic.StartsWith("__", StringComparison.Ordinal);
 
+    /// <summary>False for the configs that describe one cluster's object store or brokers.</summary>
+    public static bool FollowsConfig(string name) =>
+        !name.StartsWith("remote.", StringComparison.Ordinal)
+        && !name.StartsWith("local.retention.", StringComparison.Ordinal)
+        && !name.EndsWith(".replication.throttled.replicas", StringComparison.Ordinal);
+
     /// <summary>True if a topic of the source is to be mirrored.</summary>
     public bool Selects(string topic) =>
         !IsReserved(topic) && NamePatterns.AnyMatches(Topics, topic) && !NamePatterns.AnyMatches(ExcludedTopics, topic);

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.Globalization;
+using RaftLog.Configs;
 
 namespace RaftLog.Coordination.Metadata;
 
@@ -11,6 +13,17 @@ public sealed record SourceTopic(string Name, Guid Id, int Partitions, Immutable
 {
     /// <summary>The highest number of replicas among its partitions.</summary>
     public short ReplicationFactor { get; init; }
+
+    /// <summary>True if its cleanup policy includes compaction.</summary>
+    public bool IsCompacted =>
+        TopicConfigs.ParseCleanupPolicy(ValueOf(TopicConfigs.CleanupPolicy)).HasFlag(CleanupPolicy.Compact);
+
+    /// <summary>Returns null if the source does not have the config.</summary>
+    public string? ValueOf(string name) => Configs.FirstOrDefault(each => each.Name == name).Value;
+
+    /// <summary>Returns null unless the source has the config, and its value is an integer.</summary>
+    public long? NumberOf(string name) =>
+        long.TryParse(ValueOf(name), CultureInfo.InvariantCulture, out var number) ? number : null;
 }
 
 /// <summary>The effective value of a topic config at a mirror's source.</summary>

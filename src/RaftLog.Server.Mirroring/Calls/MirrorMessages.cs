@@ -15,6 +15,9 @@ namespace RaftLog.Server.Mirroring.Calls;
 /// <param name="ShareGroups">The groups among <paramref name="Offsets"/> that are share groups.</param>
 /// <param name="Trims">For the leaders: the offsets to trim to. The response has all their log start offsets.</param>
 /// <param name="MinOffsets">For the group coordinators: the log start offsets to raise copied offsets to.</param>
+/// <param name="CompactionLimits">For the replicas of compacted topics.</param>
+/// <param name="NewPartitions">With <paramref name="MinOffsets"/>: the starts at which missing offsets are
+/// added.</param>
 internal sealed record MirrorRequest(
     string Source = "",
     bool Probes = false,
@@ -25,7 +28,18 @@ internal sealed record MirrorRequest(
     MirrorPromotion? Promotion = null,
     IReadOnlyList<string>? ShareGroups = null,
     IReadOnlyList<MirroredOffset>? Trims = null,
-    IReadOnlyList<MirroredOffset>? MinOffsets = null
+    IReadOnlyList<MirroredOffset>? MinOffsets = null,
+    IReadOnlyList<PartitionCompactionLimit>? CompactionLimits = null,
+    IReadOnlyList<MirroredOffset>? NewPartitions = null
+);
+
+/// <summary>A partition's <see cref="Replication.Mirroring.CompactionLimit"/>.</summary>
+internal sealed record PartitionCompactionLimit(
+    Guid TopicId,
+    int Partition,
+    long End,
+    long MinLagMs,
+    long DeleteRetentionMs
 );
 
 /// <summary>The response of <see cref="PeerCallKind.Mirror"/>. Parts that were not requested are null.</summary>
@@ -38,7 +52,8 @@ internal sealed record MirrorResponse(
     IReadOnlyDictionary<string, MirroredOffsetsResult>? Offsets = null,
     IReadOnlyDictionary<string, List<TopicPartition>>? CopiedOffsets = null,
     MirrorReceipt? Receipt = null,
-    IReadOnlyList<MirroredOffset>? Starts = null
+    IReadOnlyList<MirroredOffset>? Starts = null,
+    IReadOnlyDictionary<string, List<Guid>>? IdleShareGroups = null
 );
 
 [JsonSourceGenerationOptions(

@@ -64,33 +64,47 @@ internal sealed class OffsetWriter(GroupCoordinator coordinator, ShareStateServi
         return groups.Keys.Zip(results).ToDictionary();
     }
 
-    /// <summary>Lists the copied offsets of the groups whose coordinator is this broker.</summary>
+    /// <summary>Lists the copied offsets and the idle share groups of this broker's coordinators.</summary>
     internal async Task<MirrorResponse> ListAsync()
     {
-        var results = await Task.WhenAll(
-            coordinator.LeaderShards.Select(static shard =>
-            {
-                var call = new ShardWideCall(static (machine, handle) => machine.DecideListMirroredOffsets(handle));
-                shard.Post(call);
-                return call.Result;
-            })
+        var results = await DecideInAllShardsAsync(
+            static (machine, handle) => machine.DecideListMirroredOffsets(handle)
         );
-        return results.OfType<ErrorCode>().ToList() is [var error, ..]
-            ? new(Problem: Problems.OffsetsNotCopied(error.DefaultMessage()))
-            : new(
-                CopiedOffsets: results
-                    .OfType<Dictionary<string, List<TopicPartition>>>()
-                    .SelectMany(static each => each)
-                    .ToDictionary()
-            );
+        var idle = await DecideInAllShardsAsync(static (machine, handle) => machine.DecideListIdleShareGroups(handle));
+        return ProblemOf(results) is { } problem
+            ? new(Problem: problem)
+            : new(CopiedOffsets: Merge<TopicPartition>(results), IdleShareGroups: Merge<Guid>(idle));
+
+        static Dictionary<string, List<T>> Merge<T>(object[] shards) =>
+            shards.OfType<Dictionary<string, List<T>>>().SelectMany(static each => each).ToDictionary();
     }
 
-    /// <summary>Raises this broker's copied offsets to the log start offsets. A failed shard keeps them.</summary>
-    internal Task RaiseAsync(IReadOnlyList<MirroredOffset> starts) =>
+    /// <summary>
+    /// Raises this broker's copied offsets to the log start offsets, and returns the problem, if any.
+    /// </summary>
+    /// <param name="starts">The log start offsets.</param>
+    /// <param name="newPartitions">Those of the partitions in which a missing offset is added.</param>
+    internal async Task<MirrorProblem?> RaiseAsync(
+        IReadOnlyList<MirroredOffset> starts,
+        IReadOnlyList<MirroredOffset> newPartitions
+    ) =>
+        ProblemOf([
+            .. await DecideInAllShardsAsync((machine, handle) => machine.DecideRaiseMirroredOffsets(handle, starts)),
+            .. await DecideInAllShardsAsync(
+                (machine, handle) => machine.DecideFillMirroredOffsets(handle, newPartitions, services.NowMs)
+            ),
+        ]);
+
+    private static MirrorProblem? ProblemOf(object[] results) =>
+        results.OfType<ErrorCode>().ToList() is [var error, ..]
+            ? Problems.OffsetsNotCopied(error.DefaultMessage())
+            : null;
+
+    private Task<object[]> DecideInAllShardsAsync(Func<GroupMachine, IRequestHandle, GroupDecision> decide) =>
         Task.WhenAll(
             coordinator.LeaderShards.Select(shard =>
             {
-                var call = new ShardWideCall((machine, handle) => machine.DecideRaiseMirroredOffsets(handle, starts));
+                var call = new MachineCall(decide);
                 shard.Post(call);
                 return call.Result;
             })
@@ -101,6 +115,7 @@ internal sealed class OffsetWriter(GroupCoordinator coordinator, ShareStateServi
     {
         var image = services.Cluster.Image;
         var wanted = offsets
+            .Where(static each => each.Offset != MirroredOffset.Removed)
             .Where(each => image.TryGetTopic(each.TopicId, out var topic) && topic.IsMirrored)
             .ToDictionary(static each => new RaftGroupId(each.TopicId, each.Partition), static each => each.Offset);
         var group = await coordinator.DecideAsync(groupId, (machine, caller) => machine.DecideView(caller, groupId));
@@ -115,10 +130,17 @@ internal sealed class OffsetWriter(GroupCoordinator coordinator, ShareStateServi
 
         if (wanted.Count == 0)
             return new();
+        var deletion = new MachineCall((machine, handle) => machine.DecideDeleteMirrored(handle, groupId));
+        coordinator.Post(groupId, deletion);
+        await deletion.Result;
         List<TopicImage> topics = [.. wanted.Keys.Select(id => image.TopicsById[id.TopicId])];
         group = await coordinator.DecideAsync(groupId, (machine, caller) =>
             machine.DecideReset(caller, groupId, topics)
         );
+
+        // A consumer group of this cluster has the id.
+        if (group.Error == ErrorCode.GroupIdNotFound)
+            return new(IsLocal: true, Differs: true);
         var error =
             group.Error != ErrorCode.None
                 ? group.Error
@@ -157,7 +179,7 @@ internal sealed class OffsetWriter(GroupCoordinator coordinator, ShareStateServi
     private static Dictionary<string, MirroredOffsetsResult> Failed(IEnumerable<string> groups, string error) =>
         groups.ToDictionary(static id => id, _ => new MirroredOffsetsResult(Error: error));
 
-    private sealed class ShardWideCall(Func<GroupMachine, IRequestHandle, GroupDecision> decide) : GroupCall
+    private sealed class MachineCall(Func<GroupMachine, IRequestHandle, GroupDecision> decide) : GroupCall
     {
         private readonly TaskCompletionSource<object> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -1,6 +1,8 @@
+using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Server.Mirroring.Calls;
+using RaftLog.Server.Mirroring.Schemas;
 using RaftLog.Server.Mirroring.Sources;
 
 namespace RaftLog.Server.Mirroring.Controlling;
@@ -10,6 +12,7 @@ internal sealed class CheckpointLink(
     SourceCluster source,
     TopicFollower follower,
     GroupFollower groups,
+    SchemaFollower? schemas,
     MirrorCalls calls,
     MirrorServices services
 ) : ICheckpointSource, ICheckpointTarget
@@ -17,6 +20,11 @@ internal sealed class CheckpointLink(
     public MetadataImage Image => services.Cluster.Image;
 
     public long NowMs => services.NowMs;
+
+    public long? SchemasCopiedAtMs => schemas is null ? long.MaxValue : schemas.Progress.CopiedAtMs;
+
+    /// <summary>The high watermarks that were read last.</summary>
+    internal Dictionary<TopicPartition, long> LastEnds { get; private set; } = [];
 
     /// <summary>The mirror, and the source's metadata at the start of the round. Set before each round.</summary>
     internal (MirrorImage Mirror, SourceMetadata Metadata) Round { get; set; }
@@ -31,7 +39,7 @@ internal sealed class CheckpointLink(
             Round.Mirror,
             Round.Metadata,
             topics.Select(static topic => topic.Name).ToHashSet(),
-            requireStable: false,
+            promoted: new HashSet<string>(),
             ct
         );
 
@@ -43,7 +51,9 @@ internal sealed class CheckpointLink(
             .Topics.Select(static each => each.Name)
             .Where(name => MirroredTopics.IsFollowed(Image, mirror, name))
             .Except(mirrored.Select(static topic => topic.Name));
-        return await follower.ReadOffsetsAsync(metadata, mirrored, uncreated, SourceLeaders.Latest, ct);
+        var ends = await follower.ReadOffsetsAsync(metadata, mirrored, uncreated, SourceLeaders.Latest, ct);
+        LastEnds = ends.Known;
+        return ends;
     }
 
     public Task<MirrorReports> GatherAsync(CancellationToken ct) => calls.GatherAsync(ct);
@@ -58,4 +68,33 @@ internal sealed class CheckpointLink(
         starts.Count == 0
             ? Task.CompletedTask
             : calls.BroadcastAsync(new(source.Name, Trims: starts), MirrorCalls.BrokerTimeout, ct);
+
+    /// <summary>Lets the replicas compact the records to which the source applies these configs.</summary>
+    /// <param name="ends">The source's high watermarks, read before the configs.</param>
+    /// <param name="topics">The source's topics with their configs.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    internal Task LimitCompactionAsync(
+        Dictionary<TopicPartition, long> ends,
+        List<SourceTopic> topics,
+        CancellationToken ct
+    )
+    {
+        List<PartitionCompactionLimit> limits =
+        [
+            .. from topic in topics
+            where topic.IsCompacted
+            join copy in MirrorDecisions.TopicsToPromote(Image, source.Name, []) on topic.Name equals copy.Name
+            join end in ends on topic.Name equals end.Key.Topic
+            select new PartitionCompactionLimit(
+                copy.Id,
+                end.Key.Partition,
+                end.Value,
+                topic.NumberOf(TopicConfigs.MinCompactionLagMs) ?? 0,
+                topic.NumberOf(TopicConfigs.DeleteRetentionMs) ?? 0
+            ),
+        ];
+        return limits.Count == 0
+            ? Task.CompletedTask
+            : calls.BroadcastAsync(new(source.Name, CompactionLimits: limits), MirrorCalls.BrokerTimeout, ct);
+    }
 }

@@ -12,15 +12,28 @@ internal sealed class Checkpoints(string mirror, ICheckpointSource source, IChec
     /// <summary>A checkpoint that is older is reported with the partitions that hold it back.</summary>
     private const long UsualAgeMs = 30_000;
 
+    private readonly long _startedAtMs = target.NowMs;
     private Checkpoint? _pending;
     private List<MirrorProblem> _readProblems = [];
     private List<MirrorProblem> _writeProblems = [];
     private List<string> _awaited = [];
+    private long? _appliedAtMs;
 
-    internal long StartedAtMs { get; } = target.NowMs;
+    /// <summary>
+    /// The sum of the awaited partitions' last stable offsets, and the time at which it last changed.
+    /// </summary>
+    private (long Sum, long AtMs) _progress = (0, target.NowMs);
 
-    /// <summary>The time of the last checkpoint that is applied completely; null before the first.</summary>
-    internal long? CompleteAtMs { get; private set; }
+    /// <summary>
+    /// The time of the last complete checkpoint; null before the first. A schema is registered before its records are
+    /// written, so the schemas need no place in the order, and only have to be as recent.
+    /// </summary>
+    internal long? CompleteAtMs =>
+        (_appliedAtMs, target.SchemasCopiedAtMs) is ({ } applied, { } schemas) ? Math.Min(applied, schemas) : null;
+
+    /// <summary>The ends of the last checkpoint whose positions were stored. Any thread may read them.</summary>
+    internal IReadOnlyDictionary<TopicPartition, long> AppliedEnds { get; private set; } =
+        new Dictionary<TopicPartition, long>();
 
     /// <summary>The number of groups whose positions were last copied; null before the first copy.</summary>
     internal int? Groups { get; private set; }
@@ -32,10 +45,14 @@ internal sealed class Checkpoints(string mirror, ICheckpointSource source, IChec
         [
             .. _readProblems,
             .. _writeProblems,
-            .. _awaited.Count > 0 && target.NowMs - (GroupsReadAtMs ?? StartedAtMs) > UsualAgeMs
-                ? [Problems.OffsetsHeld.For(_awaited)]
+            .. _awaited.Count > 0 && target.NowMs - (GroupsReadAtMs ?? _startedAtMs) > UsualAgeMs
+                ? [(IsStalled ? Problems.CheckpointStalled : Problems.OffsetsHeld).For(_awaited)]
                 : Array.Empty<MirrorProblem>(),
         ];
+
+    internal bool AwaitsSchemas => target.NowMs - (target.SchemasCopiedAtMs ?? _startedAtMs) > UsualAgeMs;
+
+    private bool IsStalled => target.NowMs - _progress.AtMs > UsualAgeMs;
 
     /// <summary>Returns the problems that the last copy had with these groups.</summary>
     internal IEnumerable<MirrorProblem> ProblemsOf(IEnumerable<SourceGroup> selected)
@@ -80,7 +97,7 @@ internal sealed class Checkpoints(string mirror, ICheckpointSource source, IChec
 
     /// <summary>A group that has moved to this cluster needs no position from the source.</summary>
     private static bool HasAllPositions(Checkpoint checkpoint, List<MirrorProblem> writeProblems) =>
-        !SourceController.HasErrors(
+        !Problems.HasErrors(
             checkpoint
                 .Positions.Problems.Concat(writeProblems)
                 .Where(static each => each.Code != Problems.GroupDiffers.Code)
@@ -101,13 +118,22 @@ internal sealed class Checkpoints(string mirror, ICheckpointSource source, IChec
     private static IEnumerable<string> UnreadableOf(SourceEnds ends) =>
         ends.Unknown.Where(static each => each.Code != Problems.Deleted.Code).SelectMany(static each => each.Resources);
 
+    /// <summary>
+    /// By excluding a topic whose copy has failed, the operator lets the groups pass their output in it.
+    /// </summary>
+    private bool IsAwaited(string topic) =>
+        !NamePatterns.AnyMatches(target.Image.Mirrors.GetValueOrDefault(mirror)?.ExcludedTopics ?? [], topic);
+
     private async Task<Checkpoint?> ReadAsync(CancellationToken ct)
     {
         var (readAtMs, topics) = (target.NowMs, MirrorDecisions.TopicsToPromote(target.Image, mirror, []));
         var starts = await source.ReadStartsAsync(topics, ct);
         var positions = await source.ReadPositionsAsync(topics, ct);
         var ends = await source.ReadEndsAsync(ct);
-        (_readProblems, _awaited) = (positions.Problems, [.. UnreadableOf(ends)]);
+        (_readProblems, _awaited) = (
+            positions.Problems,
+            [.. UnreadableOf(ends).Where(each => IsAwaited(each[..each.LastIndexOf('-')]))]
+        );
         if (_awaited.Count > 0)
             return null;
 
@@ -135,19 +161,24 @@ internal sealed class Checkpoints(string mirror, ICheckpointSource source, IChec
         var outputs = new OutputProgress([
             .. from end in checkpoint.Ends.Known
             let copy = reports[end.Key]
+            where IsAwaited(end.Key.Topic)
             where image.TopicsByName.GetValueOrDefault(end.Key.Topic)?.Mirror is not { PromotedAtMs: not 0 }
             let isCopied = end.Value == 0
                 || (copy.State != MirrorCondition.Failed && copy.LastStableOffset?.Value >= end.Value)
             select (end.Key.ToString(), isCopied ? checkpoint.ReadAtMs + 1 : 0),
         ]);
         _awaited = outputs.FindBehind(checkpoint.ReadAtMs);
+        var awaited = checkpoint.Ends.Known.Keys.IntersectBy(_awaited, static each => each.ToString());
+        var sum = awaited.Sum(each => reports[each].LastStableOffset?.Value ?? 0);
+        if (_awaited.Count == 0 || sum != _progress.Sum)
+            _progress = (sum, target.NowMs);
         if (_awaited.Count > 0)
             return;
         _writeProblems = await ApplyAsync(target, checkpoint, reports, ct);
         var failed = _writeProblems.SelectMany(static each => each.Resources).ToHashSet();
-        (_pending, GroupsReadAtMs) = (null, checkpoint.ReadAtMs);
+        (_pending, GroupsReadAtMs, AppliedEnds) = (null, checkpoint.ReadAtMs, checkpoint.Ends.Known);
         Groups = checkpoint.Positions.Groups.Count(each => !failed.Contains(each.Id));
         if (HasAllPositions(checkpoint, _writeProblems))
-            CompleteAtMs = checkpoint.ReadAtMs;
+            _appliedAtMs = checkpoint.ReadAtMs;
     }
 }

@@ -61,14 +61,14 @@ internal sealed class GroupFollower(
     /// <param name="mirror">Selects the groups.</param>
     /// <param name="metadata">The source's metadata of all topics.</param>
     /// <param name="topics">The topics whose offsets matter.</param>
-    /// <param name="requireStable">See <see cref="SourceCluster.ReadOffsetsAsync"/>.</param>
+    /// <param name="promoted">The topics whose groups must have no offsets in open transactions.</param>
     /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="SourceException">The groups cannot be listed.</exception>
     internal async Task<GroupSurvey> ReadAsync(
         MirrorImage mirror,
         SourceMetadata metadata,
         IReadOnlySet<string> topics,
-        bool requireStable,
+        IReadOnlySet<string> promoted,
         CancellationToken ct
     )
     {
@@ -78,13 +78,14 @@ internal sealed class GroupFollower(
             NamePatterns.AnyMatches(mirror.Groups, each.GroupId)
         );
         var hidden = await FindHiddenAsync(mirror, listed, ct);
-        var (copied, unknown) = await ListCopiedAsync(mirror, topics, ct);
+        var (copied, unknown) = await ListCopiedAsync(mirror, topics, listed, ct);
         var (read, failures) = (
             new ConcurrentDictionary<string, Dictionary<TopicPartition, (long, string)>>(),
             new ConcurrentBag<MirrorProblem>()
         );
         var shares = IdsOf(listed, static group => group.ProtocolType == ShareProtocol);
         var copiesShares = services.Cluster.Image.FormatLevel >= ClusterFeatures.BranchLevel;
+        var isAll = promoted.Count > 0 && promoted.Count == topics.Count;
 
         // A group may be missing from the list for lack of an ACL, so only its offsets show that it is gone.
         await Parallel.ForEachAsync(
@@ -98,8 +99,8 @@ internal sealed class GroupFollower(
                 try
                 {
                     var offsets = shares.Contains(id)
-                        ? await source.ReadStartOffsetsAsync(id, token)
-                        : await source.ReadOffsetsAsync(id, requireStable, token);
+                        ? await ReadStartOffsetsAsync(id, metadata, token)
+                        : await ReadOffsetsAsync(id, promoted, isAll, token);
                     read[id] = offsets.Where(each => topics.Contains(each.Key.Topic)).ToDictionary();
                 }
                 catch (SourceException e)
@@ -186,6 +187,44 @@ internal sealed class GroupFollower(
         Predicate<ListGroupsResponse.ListedGroup> selects
     ) => groups.FindAll(selects).ConvertAll(static group => group.GroupId);
 
+    /// <summary>
+    /// Kafka's start offset can stay behind the last finished records. A group without lag has finished all records up
+    /// to an end that was read earlier.
+    /// </summary>
+    private async Task<Dictionary<TopicPartition, (long Offset, string Metadata)>> ReadStartOffsetsAsync(
+        string groupId,
+        SourceMetadata metadata,
+        CancellationToken ct
+    )
+    {
+        var idle =
+            from each in await source.ReadStartOffsetsAsync(groupId, ct)
+            let leader = metadata.FindLeader(each.Key, new(source.Name, Guid.Empty)).Leader
+            where each.Value.Lag == 0 && leader is not null
+            select new SourcePartition(each.Key, Guid.Empty, leader);
+        var ends = await source.Leaders.ReadOffsetsAsync(idle, SourceLeaders.Latest, ct);
+        return (await source.ReadStartOffsetsAsync(groupId, ct)).ToDictionary(
+            static each => each.Key,
+            each => (Math.Max(each.Value.Offset, each.Value.Lag == 0 ? ends.GetValueOrDefault(each.Key).Offset : 0), "")
+        );
+    }
+
+    /// <summary>
+    /// A busy transactional group is never stable, so a partial promotion waits only for its own groups.
+    /// </summary>
+    private async Task<Dictionary<TopicPartition, (long Offset, string Metadata)>> ReadOffsetsAsync(
+        string groupId,
+        IReadOnlySet<string> promoted,
+        bool isAll,
+        CancellationToken ct
+    )
+    {
+        var offsets = await source.ReadOffsetsAsync(groupId, requireStable: isAll, ct);
+        return !isAll && offsets.Keys.Any(each => promoted.Contains(each.Topic))
+            ? await source.ReadOffsetsAsync(groupId, requireStable: true, ct)
+            : offsets;
+    }
+
     /// <summary>Warns of the patterns that may match groups which the source does not list.</summary>
     private async Task<List<MirrorProblem>> FindHiddenAsync(
         MirrorImage mirror,
@@ -197,10 +236,14 @@ internal sealed class GroupFollower(
         return patterns.Count > 0 && await source.MayHideGroupsAsync(ct) ? [Problems.GroupsHidden.For(patterns)] : [];
     }
 
-    /// <summary>Returns the partitions in which this cluster has copied offsets, by group.</summary>
+    /// <summary>
+    /// Returns the partitions in which this cluster has copied offsets, by group. A share group's position is not
+    /// marked as copied, so one that the source lacks may be this cluster's own, and is only reported.
+    /// </summary>
     private async Task<(ILookup<string, TopicPartition> Copied, List<MirrorProblem> Problems)> ListCopiedAsync(
         MirrorImage mirror,
         IReadOnlySet<string> topics,
+        List<ListGroupsResponse.ListedGroup> atSource,
         CancellationToken ct
     )
     {
@@ -216,9 +259,22 @@ internal sealed class GroupFollower(
             from partition in listed.Value
             where topics.Contains(partition.Topic)
             select (listed.Key, partition);
+        var idle =
+            from each in responses
+            from listed in each.Response.IdleShareGroups ?? new Dictionary<string, List<Guid>>()
+            where NamePatterns.AnyMatches(mirror.Groups, listed.Key)
+            where
+                listed.Value.Exists(id =>
+                    services.Cluster.Image.TryGetTopic(id, out var topic) && topics.Contains(topic.Name)
+                )
+            select listed.Key;
         return (
             copied.ToLookup(static each => each.Key, static each => each.partition),
-            [.. responses.Select(static each => each.Response.Problem).OfType<MirrorProblem>()]
+            [
+                .. responses.Select(static each => each.Response.Problem).OfType<MirrorProblem>(),
+                .. idle.Except(atSource.Select(static group => group.GroupId))
+                    .Select(static id => Problems.ShareGroupOnlyHere.For(id)),
+            ]
         );
     }
 }

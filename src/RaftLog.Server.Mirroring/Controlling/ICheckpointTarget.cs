@@ -9,6 +9,9 @@ internal interface ICheckpointTarget
 
     long NowMs { get; }
 
+    /// <summary>The schemas that the source had at this time are here; null if there is no such time yet.</summary>
+    long? SchemasCopiedAtMs { get; }
+
     /// <summary>Asks the partitions' leaders how far they have copied.</summary>
     Task<MirrorReports> GatherAsync(CancellationToken ct);
 

@@ -1,3 +1,4 @@
+using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Configuration;
@@ -77,10 +78,12 @@ internal sealed class MirrorController(
             mirror.IsStopped ? new([], [], [], [Problems.Stopped])
             : sources.TryGetValue(name, out var source) ? await source.VerifyAsync(mirror, promotion, ct)
             : new Promotion.Sample([], [], [], [NotConfigured(name)]);
-        var isApplied = !promotion.DryRun && (promotion.Force || !SourceController.HasErrors(sample.Problems));
+        var isApplied = !promotion.DryRun && (promotion.Force || !Problems.HasErrors(sample.Problems));
         if (isApplied)
         {
-            await RaiseOffsetsAsync(name, ct);
+            // Without force, the offsets were just copied, so they are as high as at the source.
+            if (!await TryRaiseOffsetsAsync(name, promotion, ct) && promotion.Force)
+                sample.Problems.Add(Problems.OffsetsNotRaised);
             var result = await services.Cluster.DecideAsync(
                 machine =>
                     MirrorDecisions.Promote(
@@ -108,11 +111,27 @@ internal sealed class MirrorController(
     }
 
     /// <summary>A partition trims before its checkpoint if its disk is full, or the source has overtaken it.</summary>
-    private async Task RaiseOffsetsAsync(string source, CancellationToken ct)
+    private async Task<bool> TryRaiseOffsetsAsync(string source, MirrorPromotion promotion, CancellationToken ct)
     {
         var (responses, _) = await calls.BroadcastAsync(new(source, Trims: []), MirrorCalls.BrokerTimeout, ct);
-        if (responses.SelectMany(static each => each.Response.Starts ?? []).ToList() is [_, ..] starts)
-            await calls.BroadcastAsync(new(source, MinOffsets: starts), MirrorCalls.BrokerTimeout, ct);
+        var starts = responses.SelectMany(static each => each.Response.Starts ?? []).ToList();
+        var byPartition = starts.ToLookup(static each => new TopicPartition(each.Topic, each.Partition));
+        List<MirroredOffset> newPartitions =
+        [
+            .. from topic in MirrorDecisions.TopicsToPromote(services.Cluster.Image, source, promotion.Topics ?? [])
+            from partition in topic.Partitions
+            let name = new TopicPartition(topic.Name, partition.Index)
+            where promotion.Force && sources.GetValueOrDefault(source)?.HadRecordsAtCheckpoint(name) != true
+            select byPartition[name].FirstOrDefault(new MirroredOffset(topic.Name, topic.Id, partition.Index, 0, "")),
+        ];
+        if (starts.Count + newPartitions.Count == 0)
+            return true;
+        (responses, var missing) = await calls.BroadcastAsync(
+            new(source, MinOffsets: starts, NewPartitions: newPartitions),
+            MirrorCalls.BrokerTimeout,
+            ct
+        );
+        return missing.Count == 0 && responses.TrueForAll(static each => each.Response.Problem is null);
     }
 
     private List<string> TopicsOf(string source, IReadOnlyList<string> patterns) =>

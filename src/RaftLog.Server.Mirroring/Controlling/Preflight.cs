@@ -1,6 +1,6 @@
-using System.Globalization;
 using RaftLog.Configs;
 using RaftLog.Server.Mirroring.Calls;
+using RaftLog.Server.Mirroring.Schemas;
 using RaftLog.Server.Mirroring.Sources;
 
 namespace RaftLog.Server.Mirroring.Controlling;
@@ -10,6 +10,7 @@ internal sealed class Preflight(
     SourceCluster source,
     TopicFollower topics,
     GroupFollower groups,
+    SchemaFollower? schemas,
     MirrorCalls calls,
     MirrorServices services
 )
@@ -26,7 +27,7 @@ internal sealed class Preflight(
     {
         var survey = await topics.ReadAsync(mirror, ct, withOperations: true);
         var followed = survey.Topics.Select(static each => each.Name).ToHashSet();
-        var found = await groups.ReadAsync(mirror, survey.Metadata, followed, requireStable: false, ct);
+        var found = await groups.ReadAsync(mirror, survey.Metadata, followed, promoted: new HashSet<string>(), ct);
         List<MirrorProblem> problems =
         [
             .. await ProbeBrokersAsync(mirror, ct),
@@ -41,6 +42,7 @@ internal sealed class Preflight(
                 ]
             ),
             .. topics.Preview(mirror, survey),
+            .. await topics.FindHiddenAsync(mirror, isFresh: true, ct),
             .. from each in survey.Metadata.Topics
             where
                 followed.Contains(each.Name)
@@ -53,9 +55,18 @@ internal sealed class Preflight(
                 && NamePatterns.AnyMatches(mirror.Topics, each.Name)
                 && !NamePatterns.AnyMatches(mirror.ExcludedTopics, each.Name)
             select Problems.LeftOut.For(each.Name),
+            .. from name in followed
+            where
+                NamePatterns.AnyMatches(
+                    services.Cluster.Image.Mirrors.GetValueOrDefault(mirror.Source)?.ExcludedTopics ?? [],
+                    name
+                ) && mirror.Selects(name)
+            select Problems.NoLongerExcluded.For(name),
             .. Unmatched(Severity.Warning, "group", mirror.Groups, found.Listed),
             .. found.Problems,
             .. await ListUsersAsync(ct),
+            .. await new BrokerComparison(source, services).RunAsync(survey.Metadata, ct),
+            .. schemas is null ? [] : await schemas.PreviewAsync(ct),
         ];
         return (
             survey,
@@ -84,16 +95,10 @@ internal sealed class Preflight(
 
     private IEnumerable<MirrorProblem> Risks(SourceTopic topic)
     {
-        if (ValueOf(TopicConfigs.RemoteStorageEnable) == "true" && !services.Cluster.Configs.HasObjectStore)
+        if (topic.ValueOf(TopicConfigs.RemoteStorageEnable) == "true" && !services.Cluster.Configs.HasObjectStore)
             yield return Problems.Tiered.For(topic.Name);
-        if (
-            TopicConfigs.ParseCleanupPolicy(ValueOf(TopicConfigs.CleanupPolicy)).HasFlag(CleanupPolicy.Compact)
-            && long.TryParse(ValueOf(TopicConfigs.DeleteRetentionMs), CultureInfo.InvariantCulture, out var retentionMs)
-            && retentionMs < DeleteRetentionMsMin
-        )
+        if (topic.IsCompacted && topic.NumberOf(TopicConfigs.DeleteRetentionMs) < DeleteRetentionMsMin)
             yield return Problems.ShortDeleteRetention.For(topic.Name);
-
-        string? ValueOf(string name) => topic.Configs.FirstOrDefault(each => each.Name == name).Value;
     }
 
     /// <summary>Every broker may come to lead a mirrored partition.</summary>

@@ -1,4 +1,5 @@
 using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Server.Mirroring.Schemas;
 using RaftLog.Server.Mirroring.Sources;
 
 namespace RaftLog.Server.Mirroring.Controlling;
@@ -27,12 +28,15 @@ internal sealed class Promotion(
     /// <summary>True to copy no offsets, and to report the groups' problems as of the last round.</summary>
     internal required bool IsDryRun { get; init; }
 
+    /// <summary>Null unless the mirror follows a registry.</summary>
+    internal required SchemaFollower? Schemas { get; init; }
+
     /// <summary>Returns the last sample. Its topics may be promoted if it has no errors.</summary>
     /// <exception cref="SourceException">The source cannot be read.</exception>
     internal async Task<Sample> VerifyAsync(CancellationToken ct)
     {
         var first = await TakeSampleAsync(ct);
-        if (first.Problems.Exists(static each => each.Severity == Severity.Error))
+        if (Problems.HasErrors(first.Problems))
             return first;
         await Task.Delay(QuietPeriod, services.Time, ct);
         var second = await TakeSampleAsync(ct);
@@ -48,6 +52,10 @@ internal sealed class Promotion(
                 select Problems.GroupActive.For(each.Id),
             ]
         );
+        if (patterns.Count == 0)
+            second.Problems.AddRange(await topics.FindHiddenAsync(mirror, isFresh: true, ct));
+        if (Schemas is not null && !Problems.HasErrors(second.Problems))
+            second.Problems.AddRange(IsDryRun ? Schemas.Progress.Problems : await Schemas.CopyAsync(scans: true, ct));
         return second;
     }
 
@@ -62,7 +70,7 @@ internal sealed class Promotion(
         var names = promoted.Select(static topic => topic.Name).ToHashSet();
         var readAtMs = services.NowMs;
         var starts = await topics.ReadOffsetsAsync(survey.Metadata, promoted, [], SourceLeaders.Earliest, ct);
-        var found = await groups.ReadAsync(mirror, survey.Metadata, names, requireStable: true, ct);
+        var found = await ReadGroupsAsync(survey.Metadata, names, ct);
         var ends = await topics.ReadOffsetsAsync(survey.Metadata, promoted, [], SourceLeaders.Latest, ct);
         var reports = await target.GatherAsync(ct);
         problems.AddRange(ends.Unknown);
@@ -92,6 +100,36 @@ internal sealed class Promotion(
                 .Select(static group => Problems.GroupActive.For(group.Id))
         );
         return new(promoted, ends.Known, found.Groups, problems);
+    }
+
+    /// <summary>Reads the offsets in the promoted topics, and reports the groups that also need others.</summary>
+    private async Task<GroupSurvey> ReadGroupsAsync(
+        SourceMetadata metadata,
+        HashSet<string> names,
+        CancellationToken ct
+    )
+    {
+        var others = MirrorDecisions
+            .TopicsToPromote(services.Cluster.Image, mirror.Source, [])
+            .Select(static topic => topic.Name)
+            .Except(names)
+            .ToHashSet();
+        var all = await groups.ReadAsync(mirror, metadata, names.Union(others).ToHashSet(), promoted: names, ct);
+        var found = all.Without(others);
+        found.Problems.AddRange(
+            from pair in all.Groups.Zip(found.Groups)
+            where pair.Second.Offsets.Count > 0 && pair.Second.Offsets.Count < pair.First.Offsets.Count
+            select Problems.SplitGroup.For(pair.First.Id)
+        );
+        var image = services.Cluster.Image;
+        found.Problems.AddRange(
+            from each in found.Groups
+            where each is { IsShareGroup: true, Offsets.Count: > 0 }
+            let topic = services.Cluster.Configs.GroupSettings(image, each.Id).DeadLetterTopic
+            where others.Contains(topic)
+            select Problems.DeadLettersStay.For(topic)
+        );
+        return found with { Groups = found.Groups.FindAll(static group => group.Offsets.Count > 0) };
     }
 
     private static IEnumerable<MirrorProblem> Compare(MirrorPartition copy, long sourceEnd) =>

@@ -1,6 +1,7 @@
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Mirroring.Calls;
+using RaftLog.Server.Mirroring.Schemas;
 using RaftLog.Server.Mirroring.Sources;
 
 namespace RaftLog.Server.Mirroring.Controlling;
@@ -8,6 +9,7 @@ namespace RaftLog.Server.Mirroring.Controlling;
 /// <summary>The controller's work for one source. It is idle while this broker is not the controller.</summary>
 internal sealed class SourceController(
     SourceCluster source,
+    SchemaFollower? schemas,
     MirrorCalls calls,
     OffsetWriter writer,
     MirrorServices services
@@ -25,7 +27,7 @@ internal sealed class SourceController(
     /// <summary>A forced promotion does not wait long for a source that may be lost.</summary>
     private static readonly TimeSpan ForcedTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly TopicFollower _topics = new(source, services);
+    private readonly TopicFollower _topics = new(source, followsSchemas: schemas is not null, services);
     private readonly GroupFollower _groups = new(source, calls, writer, services);
     private readonly ProblemLogger _problems = new(source.Name, services.Logger);
 
@@ -33,13 +35,14 @@ internal sealed class SourceController(
     private readonly SemaphoreSlim _turn = new(1);
 
     private volatile ControllerFindings? _findings;
+    private List<MirrorProblem> _lasting = [];
     private CheckpointLink? _link;
     private Checkpoints? _checkpoints;
 
     /// <summary>Null before the first round as controller, and while the mirror is stopped.</summary>
     internal ControllerFindings? Findings => RunningMirror is null ? null : _findings;
 
-    private CheckpointLink Link => _link ??= new(source, _topics, _groups, calls, services);
+    private CheckpointLink Link => _link ??= new(source, _topics, _groups, schemas, calls, services);
 
     private MirrorImage? RunningMirror =>
         services.Cluster.IsController
@@ -48,7 +51,12 @@ internal sealed class SourceController(
             : null;
 
     internal Task RunAsync(CancellationToken stopping) =>
-        Rounds.RunAsync(RunRoundAsync, services.Time, services.Logger, stopping);
+        Task.WhenAll(
+            Rounds.RunAsync(RunRoundAsync, services.Time, services.Logger, stopping),
+            schemas is null
+                ? Task.CompletedTask
+                : Rounds.RunAsync(ct => CopySchemasAsync(schemas, ct), services.Time, services.Logger, stopping)
+        );
 
     /// <exception cref="MirrorException">The source cannot be read, or the mirror cannot be started.</exception>
     internal async Task<MirrorReceipt> StartAsync(MirrorStart start, CancellationToken ct)
@@ -65,10 +73,14 @@ internal sealed class SourceController(
                 IsStopped = false,
             };
             Require(MirrorDecisions.Start(services.Cluster.Image, mirror).Result);
-            var (survey, receipt) = await new Preflight(source, _topics, _groups, calls, services).RunAsync(mirror, ct);
-            if (start.DryRun || (HasErrors(receipt.Problems) && !start.Force))
+            var (survey, receipt) = await new Preflight(source, _topics, _groups, schemas, calls, services).RunAsync(
+                mirror,
+                ct
+            );
+            if (start.DryRun || (Problems.HasErrors(receipt.Problems) && !start.Force))
                 return receipt;
             Require(await services.Cluster.DecideAsync(machine => MirrorDecisions.Start(machine.Image, mirror), ct));
+            schemas?.Reset();
             MirrorLog.Started(
                 services.Logger,
                 source.Name,
@@ -100,6 +112,7 @@ internal sealed class SourceController(
                     new Promotion(mirror, patterns, _topics, _groups, _checkpoints, Link, services)
                     {
                         IsDryRun = request.DryRun,
+                        Schemas = schemas,
                     }.VerifyAsync(either.Token),
                 either.Token
             );
@@ -120,10 +133,14 @@ internal sealed class SourceController(
         }
     }
 
-    public void Dispose() => _turn.Dispose();
+    /// <summary>False also if this controller has applied no checkpoint.</summary>
+    internal bool HadRecordsAtCheckpoint(TopicPartition name) => _checkpoints?.AppliedEnds.GetValueOrDefault(name) > 0;
 
-    internal static bool HasErrors(IEnumerable<MirrorProblem> problems) =>
-        problems.Any(static each => each.Severity == Severity.Error);
+    public void Dispose()
+    {
+        _turn.Dispose();
+        schemas?.Dispose();
+    }
 
     private static void Require(MetadataResult result)
     {
@@ -167,11 +184,30 @@ internal sealed class SourceController(
         }
     }
 
+    /// <summary>Runs beside the rounds, so that a slow registry holds back no topic and no group.</summary>
+    private async Task<TimeSpan> CopySchemasAsync(SchemaFollower follower, CancellationToken ct)
+    {
+        if (RunningMirror is null)
+        {
+            follower.Reset();
+            return IdleInterval;
+        }
+
+        var started = services.Time.GetTimestamp();
+        await follower.CopyAsync(scans: false, ct);
+        return follower.ReadsOnlyChanges ? Interval : PauseAfter(started);
+    }
+
+    private TimeSpan PauseAfter(long started) =>
+        TimeSpan.FromTicks(
+            Math.Clamp(services.Time.GetElapsedTime(started).Ticks * PausePerDuration, Interval.Ticks, PauseMax.Ticks)
+        );
+
     private async Task<TimeSpan> RunRoundAsync(CancellationToken ct)
     {
         if (RunningMirror is not { } mirror)
         {
-            (_findings, _checkpoints) = (null, null);
+            (_findings, _checkpoints, _lasting) = (null, null, []);
             return IdleInterval;
         }
 
@@ -180,8 +216,11 @@ internal sealed class SourceController(
         List<MirrorProblem> problems = [];
         try
         {
+            var earlierEnds = Link.LastEnds;
             var survey = await _topics.ReadAsync(mirror, ct);
             problems.AddRange(await _topics.FollowAsync(mirror, survey, ct));
+            problems.AddRange(await _topics.FindHiddenAsync(mirror, isFresh: false, ct));
+            await Link.LimitCompactionAsync(earlierEnds, survey.Topics, ct);
             problems.AddRange(
                 await TakeTurnAsync(
                     async () =>
@@ -193,31 +232,28 @@ internal sealed class SourceController(
                     ct
                 )
             );
-            pause = TimeSpan.FromTicks(
-                Math.Clamp(
-                    services.Time.GetElapsedTime(started).Ticks * PausePerDuration,
-                    Interval.Ticks,
-                    PauseMax.Ticks
-                )
-            );
+            pause = PauseAfter(started);
         }
         catch (SourceException e)
         {
             // The problems of topics and groups last, even if they cannot be confirmed.
-            problems = [e.Problem, .. _findings?.Problems.Where(static each => each.Resources.Count > 0) ?? []];
+            problems = [e.Problem, .. _lasting];
         }
         catch (MetadataUnavailableException)
         {
             return IdleInterval;
         }
 
+        _lasting = problems.FindAll(static each => each.Resources.Count > 0);
+        problems.AddRange(schemas?.Progress.Problems ?? []);
+        if (checkpoints.AwaitsSchemas && !Problems.HasErrors(schemas?.Progress.Problems ?? []))
+            problems.Add(Problems.SchemasBehind);
         _findings = new(
             source.Name,
             problems,
             checkpoints.Groups,
             checkpoints.GroupsReadAtMs,
-            checkpoints.CompleteAtMs,
-            checkpoints.StartedAtMs
+            checkpoints.CompleteAtMs
         );
         _problems.Log(problems);
         return pause;

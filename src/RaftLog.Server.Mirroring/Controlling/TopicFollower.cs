@@ -11,10 +11,15 @@ namespace RaftLog.Server.Mirroring.Controlling;
 internal sealed record TopicSurvey(SourceMetadata Metadata, List<SourceTopic> Topics, List<MirrorProblem> Problems);
 
 /// <summary>Creates the source's topics here, and copies their partition counts and configs.</summary>
-internal sealed class TopicFollower(SourceCluster source, MirrorServices services)
+internal sealed class TopicFollower(SourceCluster source, bool followsSchemas, MirrorServices services)
 {
     /// <summary>Bounds the size of a metadata entry, and the time for which one decision holds up the others.</summary>
     private const int TopicsPerDecision = 100;
+
+    /// <summary>The search for hidden topics lists all topic ACLs, and the source logs each denial.</summary>
+    private const long HiddenIntervalMs = 60_000;
+
+    private volatile Hidden? _hidden;
 
     /// <exception cref="SourceException">The source cannot be read.</exception>
     internal async Task<SourceMetadata> ReadMetadataAsync(
@@ -47,11 +52,9 @@ internal sealed class TopicFollower(SourceCluster source, MirrorServices service
             from each in metadata.Topics
             where mirror.Selects(each.Name) && !MirroredTopics.IsFollowed(image, mirror, each.Name)
             select Problems.PromotedNameClash.For(each.Name);
-        var survey = new TopicSurvey(
-            metadata,
-            [],
-            [.. promoted, .. metadata.HasSchemaRegistry ? [Problems.SchemasNotCopied] : Array.Empty<MirrorProblem>()]
-        );
+        var survey = new TopicSurvey(metadata, [], [.. promoted]);
+        if (metadata.HasSchemaRegistry && !followsSchemas)
+            survey.Problems.Add(Problems.SchemasNotCopied);
         foreach (var (name, topic) in followed)
         {
             var (error, values) = configs.GetValueOrDefault(name, (ErrorCode.UnknownServerError, []));
@@ -67,6 +70,30 @@ internal sealed class TopicFollower(SourceCluster source, MirrorServices service
         }
 
         return survey;
+    }
+
+    /// <summary>
+    /// Warns of the selected topics that an ACL may hide. A hidden topic with a copy has its own error.
+    /// </summary>
+    /// <param name="mirror">Selects the topics.</param>
+    /// <param name="isFresh">False to allow a recent result.</param>
+    /// <param name="ct">Cancels the wait.</param>
+    /// <exception cref="SourceException">The source cannot be read.</exception>
+    internal async Task<IEnumerable<MirrorProblem>> FindHiddenAsync(
+        MirrorImage mirror,
+        bool isFresh,
+        CancellationToken ct
+    )
+    {
+        if (isFresh || _hidden is not { } hidden || hidden.Mirror != mirror || services.NowMs >= hidden.ExpiresAtMs)
+            _hidden = hidden = new(
+                mirror,
+                await source.FindHiddenTopicsAsync(mirror, ct),
+                services.NowMs + HiddenIntervalMs
+            );
+        return from name in hidden.Names
+            where services.Cluster.Image.TopicsByName.GetValueOrDefault(name)?.Mirror is null
+            select Problems.TopicsHidden.For(name);
     }
 
     /// <summary>Returns the problems that <see cref="FollowAsync"/> would find, and changes nothing.</summary>
@@ -163,4 +190,6 @@ internal sealed class TopicFollower(SourceCluster source, MirrorServices service
             services.PlacementLimits,
             services.Cluster.NewTopicId
         ).Decide(topics);
+
+    private sealed record Hidden(MirrorImage Mirror, List<string> Names, long ExpiresAtMs);
 }

@@ -109,6 +109,43 @@ internal sealed class SourceCluster : IAsyncDisposable
         return found;
     }
 
+    internal Task<Dictionary<string, string?>> ReadBrokerConfigsAsync(int broker, CancellationToken ct) =>
+        SourceException.TranslateAsync(async () =>
+        {
+            var resource = new DescribeConfigsRequest.DescribeConfigsResource
+            {
+                ResourceType = (sbyte)ConfigResourceType.Broker,
+                ResourceName = $"{broker}",
+                ConfigurationKeys = null,
+            };
+            var response = await _calls.ReadBrokerAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
+                $"Reading the config of broker {broker}",
+                broker,
+                new() { Resources = [resource] },
+                static response =>
+                    AdminCalls.FirstProblem(
+                        response
+                            .Results.Where(static each => each.ErrorCode != ErrorCode.ClusterAuthorizationFailed)
+                            .Select(static each => (each.ErrorCode, each.ErrorMessage))
+                    ),
+                ct
+            );
+            return response.Results is [{ ErrorCode: ErrorCode.None } result]
+                ? result
+                    .Configs.DistinctBy(static each => each.Name)
+                    .ToDictionary(static each => each.Name, static each => each.Value)
+                : throw new SourceException(Problems.Unauthorized("DescribeConfigs on the cluster"));
+        });
+
+    internal async Task<List<ApiVersionsResponse.ApiVersion>> ReadApisAsync(CancellationToken ct) =>
+        (
+            await ReadAnyAsync<ApiVersionsRequest, ApiVersionsResponse>(
+                BrokerApiVersions.NewRequest(),
+                static response => response.ErrorCode,
+                ct
+            )
+        ).ApiKeys;
+
     internal Task<List<ListGroupsResponse.ListedGroup>> ListGroupsAsync(CancellationToken ct) =>
         SourceException.TranslateAsync(async () =>
         {
@@ -137,6 +174,10 @@ internal sealed class SourceCluster : IAsyncDisposable
         );
         return SourceMetadata.Denies(response.ClusterAuthorizedOperations, AclOperation.Describe);
     }
+
+    /// <summary>Returns the names and patterns of the selected topics that the source would not list.</summary>
+    internal Task<List<string>> FindHiddenTopicsAsync(MirrorImage mirror, CancellationToken ct) =>
+        SourceException.TranslateAsync(() => HiddenTopics.FindAsync(_calls, mirror.Topics, mirror.Selects, ct));
 
     /// <param name="requireStable">True to wait for the offsets of open transactions (KIP-447).</param>
     /// <param name="ct">Cancels the wait.</param>
@@ -177,8 +218,10 @@ internal sealed class SourceCluster : IAsyncDisposable
             ).ToDictionary();
         });
 
-    /// <summary>Returns a share group's start offsets, in the partitions where it has started.</summary>
-    internal Task<Dictionary<TopicPartition, (long Offset, string Metadata)>> ReadStartOffsetsAsync(
+    /// <summary>
+    /// Returns a share group's start offsets, in the partitions where it has started. An unknown lag is -1.
+    /// </summary>
+    internal Task<Dictionary<TopicPartition, (long Offset, long Lag)>> ReadStartOffsetsAsync(
         string groupId,
         CancellationToken ct
     ) =>
@@ -206,7 +249,10 @@ internal sealed class SourceCluster : IAsyncDisposable
                 from topic in response.Groups.SelectMany(static each => each.Topics)
                 from partition in topic.Partitions
                 where partition.StartOffset >= 0
-                select (new TopicPartition(topic.TopicName, partition.PartitionIndex), (partition.StartOffset, ""))
+                select (
+                    new TopicPartition(topic.TopicName, partition.PartitionIndex),
+                    (partition.StartOffset, partition.Lag)
+                )
             ).ToDictionary();
         });
 

@@ -30,6 +30,9 @@ internal sealed class SourceMetadata(MetadataResponse response)
 
     internal string ClusterId => response.ClusterId ?? "";
 
+    /// <summary>The id of a broker that is alive.</summary>
+    internal int AnyBroker => _brokers.Keys.Min();
+
     /// <summary>The topics that the mirror's user may describe, without the brokers' own, by name.</summary>
     internal IEnumerable<(string Name, MetadataResponse.Topic Topic)> Topics =>
         from each in _topics

@@ -112,7 +112,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         );
         var connections = _connections = CreateConnections(node, handlers, metrics, loggers);
         _authorizer = handlers.Authorizer;
-        _mirrors = CreateMirrors(node, member.Metadata, _groups, shares, metrics, loggers);
+        _mirrors = CreateMirrors(node, member.Metadata, _groups, shares, connections.Apis, metrics, loggers);
         _apiServices = CreateAdminApi(node, member, handlers, connections.Apis, highWatermarks, metrics);
         metrics.Health.ReadFrom(new HealthSampler(_apiServices).SampleAsync);
         if (!node.IsStandalone)
@@ -342,18 +342,24 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             metrics,
             node.Time,
             node.Options.SchemaRegistry.MemoryMax
-        );
+        )
+        {
+            SourceWithRegistry = node
+                .Options.MirrorSources.Find(static each => each.SchemaRegistry.Url is not null)
+                ?.Name,
+        };
         node.Calls.Register(PeerCallKind.SchemaRegistryRequest, _schemas.HandleAsync);
         if (Registry is { Url: var url })
             RegistryLog.Listening(services.Logger, url);
         return new SubjectIdCache(_schemas, node.Time, services.Logger);
     }
 
-    private static MirrorService CreateMirrors(
+    private MirrorService CreateMirrors(
         BrokerNode node,
         ClusterMetadata cluster,
         GroupCoordinator groups,
         ShareStateService shares,
+        ApiTable apis,
         BrokerMetrics metrics,
         ILoggerFactory loggers
     )
@@ -363,6 +369,8 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         {
             Cluster = cluster,
             Partitions = node.Partitions,
+            Schemas = _schemas!, // CreateHandlerServices has set it.
+            Apis = apis.Advertised(),
             Payloads = node.Payloads,
             MemoryBytesMax = memory.MirrorBytes,
             BatchBytesMax = Math.Min(

@@ -54,6 +54,9 @@ public sealed class LiveCluster : IAsyncLifetime
     /// </summary>
     internal LiveCluster? MirrorSource { get; private init; }
 
+    /// <summary>The registry that the source in <c>mirrorSources</c> has, for the user <c>mirror</c>.</summary>
+    internal string? MirroredRegistryUrl { get; private init; }
+
     /// <summary>The brokers' options. A change takes effect at a restart.</summary>
     internal List<BrokerOptions> Options { get; } = [];
 
@@ -69,7 +72,8 @@ public sealed class LiveCluster : IAsyncLifetime
         TimeSpan? stableAfter = null,
         LiveCluster? mirrorSource = null,
         int formatLevel = ClusterFeatures.FormatLevelMax,
-        bool allowsEveryoneIfNoAcl = false
+        bool allowsEveryoneIfNoAcl = false,
+        string? mirroredRegistryUrl = null
     )
     {
         var live = new LiveCluster
@@ -82,6 +86,7 @@ public sealed class LiveCluster : IAsyncLifetime
             _allowsEveryoneIfNoAcl = allowsEveryoneIfNoAcl,
             Store = store,
             MirrorSource = mirrorSource,
+            MirroredRegistryUrl = mirroredRegistryUrl,
         };
         await live.InitializeAsync();
         return live;
@@ -206,6 +211,15 @@ public sealed class LiveCluster : IAsyncLifetime
                     BootstrapServers = MirrorSource.LoginServers,
                     Security = ListenerSecurity.SaslPlaintext,
                     Sasl = { Username = MirrorUser, PasswordFile = PasswordFile },
+                    SchemaRegistry = MirroredRegistryUrl is null
+                        ? new()
+                        : new()
+                        {
+                            Url = MirroredRegistryUrl,
+                            Username = MirrorUser,
+                            PasswordFile = PasswordFile,
+                            ExcludedSubjects = ["private-*"],
+                        },
                 }
             );
     }

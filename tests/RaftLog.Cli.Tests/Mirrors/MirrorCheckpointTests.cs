@@ -39,6 +39,204 @@ public class MirrorCheckpointTests
     }
 
     [Fact]
+    public async Task A_checkpoint_without_progress_blocks_the_mirror()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("invoices", records: 0);
+        await using var producer = pair.Source.Client.CreateProducer<string, string>(
+            new() { TransactionalId = "billing", TransactionTimeout = TimeSpan.FromMinutes(10) }
+        );
+        var transaction = await producer.BeginTransactionAsync(Ct);
+        await transaction.SendAsync("invoices", "k", "open", ct: Ct);
+        await pair.MirrorAsync();
+
+        await Waiting.UntilAsync(async () =>
+        {
+            await pair.Target.Cluster.Time.AdvanceAsync(TimeSpan.FromSeconds(10));
+            var status = await pair.AtTarget.RunAsync("mirror status -o json");
+            return status.Items[0].GetProperty("state").GetString() == "blocked";
+        });
+
+        Assert.Equal(["invoices-0"], await pair.AwaitProblemAsync("offsetsHeld"));
+    }
+
+    [Fact]
+    public async Task A_partial_promotion_warns_of_a_group_that_it_splits()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 3);
+        await pair.CreateAsync("refunds", records: 3);
+        await pair.CommitAtSourceAsync("billing", "orders", 1);
+        await pair.CommitAtSourceAsync("billing", "refunds", 1);
+        await pair.CommitAtSourceAsync("shipping", "orders", 1);
+        await pair.MirrorAsync();
+
+        var promotion = await pair.AtTarget.DoAsync("mirror promote kafka --topics orders --yes -o json");
+
+        var problem = Assert.Single(promotion.Item.GetProperty("problems").EnumerateArray());
+        Assert.Equal("splitGroup", problem.GetProperty("code").GetString());
+        Assert.Equal("billing", Assert.Single(problem.GetProperty("resources").EnumerateArray()).GetString());
+    }
+
+    [Fact]
+    public async Task An_excluded_topic_holds_no_checkpoint_back()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 3);
+        await pair.CreateAsync("scratch", records: 1);
+        await pair.MirrorAsync();
+        await pair.AtSource.DoAsync("topic delete scratch --yes");
+        await pair.CreateAsync("scratch", records: 0);
+        await pair.AwaitProblemAsync("recreated");
+        await pair.CommitAtSourceAsync("billing", "orders", 2);
+
+        await pair.AtTarget.DoAsync("mirror start kafka --exclude scratch");
+
+        await pair.AwaitGroupOffsetAsync("billing", "orders", 2);
+    }
+
+    [Fact]
+    public async Task A_partial_promotion_does_not_wait_for_the_transactions_of_other_groups()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await pair.CreateAsync("clicks", records: 1);
+        await pair.MirrorAsync();
+        await using var consumer = pair.Source.Client.CreateConsumer<string, string>(
+            new()
+            {
+                GroupId = "etl",
+                Topics = ["clicks"],
+                AckMode = AckMode.Transactional,
+            }
+        );
+        await using var producer = pair.Source.Client.CreateProducer<string, string>(
+            new() { TransactionalId = "etl", TransactionTimeout = TimeSpan.FromMinutes(10) }
+        );
+        await using var batches = consumer.ReadBatchesAsync(Ct).GetAsyncEnumerator(Ct);
+        await batches.MoveNextAsync();
+        await using var transaction = await producer.BeginTransactionAsync(Ct);
+        await transaction.SendOffsetsAsync(batches.Current, Ct);
+
+        await pair.AtTarget.DoAsync("mirror promote kafka --topics orders --yes --wait 20s");
+    }
+
+    [Fact]
+    public async Task A_consumer_group_that_becomes_a_queue_is_replaced()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("jobs", records: 5);
+        await pair.CommitAtSourceAsync("workers", "jobs", 2);
+        await pair.MirrorAsync();
+        await pair.AwaitGroupOffsetAsync("workers", "jobs", 2);
+
+        await pair.AtSource.DoAsync("group delete workers --yes");
+        await pair.AtSource.DoAsync("queue create workers jobs --from @3");
+
+        await pair.AtTarget.UntilAsync("queue list", static list =>
+            list.Out.Contains("workers", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task A_queue_that_the_source_has_deleted_is_reported()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("jobs", records: 5);
+        await pair.AtSource.DoAsync("queue create workers jobs --from @3");
+        await pair.MirrorAsync();
+        await pair.AtTarget.UntilAsync("queue list", static list =>
+            list.Out.Contains("workers", StringComparison.Ordinal)
+        );
+
+        await pair.AtSource.DoAsync("group delete workers --yes");
+
+        Assert.Equal(["workers"], await pair.AwaitProblemAsync("shareGroupOnlyHere"));
+    }
+
+    [Fact]
+    public async Task A_queue_is_not_promoted_without_its_dead_letter_topic()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("jobs", records: 5);
+        await pair.AtSource.DoAsync("queue create workers jobs --from @3");
+        await pair.MirrorAsync();
+        await pair.Target.Client.Admin.AlterGroupConfigAsync(
+            "workers",
+            new Dictionary<string, string?> { ["errors.deadletterqueue.topic.name"] = "dlq.workers" },
+            ct: Ct
+        );
+
+        var promotion = await pair.AtTarget.RunAsync("mirror promote kafka --topics jobs --dry-run -o json");
+
+        Assert.Contains("deadLettersStay", MirrorPair.CodesOf(promotion.Item));
+        await pair.AtTarget.DoAsync("mirror promote kafka --topics jobs,dlq.workers --yes");
+    }
+
+    [Fact]
+    public async Task A_new_exclusion_that_drops_an_earlier_one_is_reported()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await pair.CreateAsync("personal", records: 1);
+        await pair.MirrorAsync("--exclude personal");
+
+        var check = await pair.AtTarget.DoAsync("mirror check kafka --exclude scratch -o json");
+
+        Assert.Contains("noLongerExcluded", MirrorPair.CodesOf(check.Item));
+    }
+
+    [Fact]
+    public async Task A_restarted_controller_does_not_claim_a_recent_checkpoint()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await pair.MirrorAsync();
+        await pair.Source.Cluster[1].CrashAsync();
+
+        await pair.Target.Cluster[1].CrashAsync();
+        await pair.Target.Cluster[1].StartAgainAsync(Ct);
+
+        using var http = pair.Target.CreateAdminApiClient();
+        await Waiting.UntilAsync(async () =>
+            (await http.GetStringAsync(new Uri("/metrics", UriKind.Relative), Ct))
+                .Split('\n')
+                .Any(static line =>
+                    line.StartsWith("raftlog_mirror_checkpoint_age_seconds{", StringComparison.Ordinal)
+                    && line.Contains("Inf", StringComparison.Ordinal)
+                )
+        );
+        var promotion = await pair.AtTarget.DoAsync("mirror promote kafka --force --yes");
+        Assert.Contains("No complete checkpoint is known", promotion.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_forced_promotion_starts_a_group_at_the_beginning_of_a_partition_that_is_newer_than_the_checkpoint()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 4, partitions: 2);
+        await pair.CreateAsync("invoices", records: 0);
+        await pair.CommitAtSourceAsync("billing", "orders", 1);
+        await pair.MirrorAsync();
+        await pair.AwaitGroupOffsetAsync("billing", "orders", 1);
+        await using var producer = pair.Source.Client.CreateProducer<string, string>(
+            new() { TransactionalId = "billing", TransactionTimeout = TimeSpan.FromMinutes(10) }
+        );
+        var transaction = await producer.BeginTransactionAsync(Ct);
+        await transaction.SendAsync("invoices", "k", "open", ct: Ct);
+        await pair.Source.Client.Admin.CreatePartitionsAsync("orders", 3, Ct);
+        await pair.WriteAsync("orders", records: 3, partitions: 3);
+        await pair.AwaitOffsetsAsync("orders");
+
+        await pair.AtTarget.DoAsync("mirror promote kafka --force --yes");
+
+        Assert.Equal(
+            new Dictionary<TopicPartition, long> { [new("orders", 0)] = 1, [new("orders", 2)] = 0 },
+            await pair.Target.Client.Admin.ListGroupOffsetsAsync("billing", Ct)
+        );
+    }
+
+    [Fact]
     public async Task A_queue_continues_at_its_first_unfinished_record()
     {
         await using var pair = await MirrorPair.StartAsync();

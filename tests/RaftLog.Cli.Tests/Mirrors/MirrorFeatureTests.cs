@@ -1,4 +1,5 @@
 using RaftLog.Cli.Tests.Operating;
+using RaftLog.Protocol;
 using RaftLog.Testing;
 
 namespace RaftLog.Cli.Tests.Mirrors;
@@ -39,6 +40,54 @@ public class MirrorFeatureTests
         await pair.Target.Cluster[1].CrashAsync();
         await pair.Target.Cluster[1].StartAgainAsync(Ct);
         await pair.AtTarget.DoAsync("produce prices -k k1", "newer\n");
+    }
+
+    [Fact]
+    public async Task A_copy_does_not_compact_records_whose_configs_it_has_not_read()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("prices", records: 3, configs: Compacted);
+        await pair.MirrorAsync();
+        await pair.Source.Client.Admin.DeleteAclsAsync(
+            [AclFilter.Of(new(MirrorPair.Principal, AclOperation.DescribeConfigs, AclResource.Topic, "*"))],
+            Ct
+        );
+        await pair.AwaitProblemAsync("unauthorized");
+        await pair.AtSource.DoAsync("topic config set prices cleanup.policy=delete --yes");
+        await pair.WriteAsync("prices", records: 3);
+        await pair.AwaitOffsetsAsync("prices");
+
+        // A topic of this cluster shows that the cleaner has run since.
+        await pair.AtTarget.DoAsync($"topic create own {Compacted}");
+        for (var round = 0; round < 2; round++)
+        {
+            await pair.AtTarget.DoAsync("produce own -k k", "old\nnew\n");
+            await MirrorPair.CompactAsync(pair.Target, "own", until: 1);
+        }
+
+        await pair.AssertCopiedAsync("prices");
+    }
+
+    [Fact]
+    public async Task Apply_leaves_the_topics_of_the_source_to_the_mirror()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1, configs: "-c retention.ms=90d");
+        await pair.MirrorAsync();
+        pair.AtTarget.Write("f.yaml", "topics: { orders: { partitions: 2 }, refunds: {}, own: {} }");
+
+        await pair.CreateAsync("refunds", records: 2);
+        await pair.AtTarget.DoAsync("cluster apply f.yaml --prune --yes");
+
+        await pair.AssertCopiedAsync("refunds");
+        await pair.AtTarget.DoAsync("produce own", "writable\n");
+
+        await pair.Source.Cluster[1].CrashAsync();
+        pair.AtTarget.Write("more.yaml", "topics: { invoices: {} }");
+        (await pair.AtTarget.RunAsync("cluster apply more.yaml --yes")).Fails(
+            ExitCode.Conflict,
+            "cannot read its source"
+        );
     }
 
     [Fact]

@@ -33,6 +33,14 @@ internal sealed class MirrorPair(LiveCluster source, LiveCluster target) : IAsyn
         return new(source, await LiveCluster.StartAsync(targetBrokers, store: store, mirrorSource: source));
     }
 
+    /// <summary>Starts a pair whose mirror also follows the source's schema registry.</summary>
+    internal static async Task<MirrorPair> StartWithRegistryAsync(int targetBrokers = 1)
+    {
+        var source = await StartSourceAsync();
+        var url = source.Cluster[1].SchemaRegistryUrl;
+        return new(source, await LiveCluster.StartAsync(targetBrokers, mirrorSource: source, mirroredRegistryUrl: url));
+    }
+
     internal static async Task<LiveCluster> StartSourceAsync(int brokers = 1, TestObjectStore? store = null)
     {
         var source = await LiveCluster.StartAsync(brokers, store: store);
@@ -43,6 +51,7 @@ internal sealed class MirrorPair(LiveCluster source, LiveCluster target) : IAsyn
                 new(Principal, AclOperation.DescribeConfigs, AclResource.Topic, "*"),
                 new(Principal, AclOperation.Describe, AclResource.Group, "*"),
                 new(Principal, AclOperation.Describe, AclResource.Cluster, AclRule.ClusterName),
+                new(Principal, AclOperation.DescribeConfigs, AclResource.Cluster, AclRule.ClusterName),
             ],
             Ct
         );

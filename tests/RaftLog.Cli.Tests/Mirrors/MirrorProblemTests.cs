@@ -160,6 +160,26 @@ public class MirrorProblemTests
     }
 
     [Fact]
+    public async Task A_topic_that_an_acl_hides_is_reported_before_and_at_the_promotion()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await pair.CreateAsync("salaries", records: 1);
+        await pair.AtSource.DoAsync(
+            $"acl add --user {MirrorPair.Principal} --deny --operation describe --topic sal --prefixed --yes"
+        );
+
+        await pair.AtTarget.DoAsync("mirror start kafka");
+
+        Assert.Equal(["sal*"], await pair.AwaitProblemAsync("topicsHidden"));
+        Assert.DoesNotContain("topicsHidden", await CodesAsync("mirror check kafka --exclude sal*"));
+        Assert.Equal(["topicsHidden"], await CodesAsync("mirror promote kafka --yes"));
+
+        async Task<string[]> CodesAsync(string command) =>
+            MirrorPair.CodesOf((await pair.AtTarget.DoAsync($"{command} -o json")).Item);
+    }
+
+    [Fact]
     public async Task A_user_without_describe_on_the_cluster_is_warned_that_groups_may_be_missing()
     {
         await using var pair = await MirrorPair.StartAsync();

@@ -177,7 +177,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
     {
         if (
             target.Topic is { IsMirrored: true } mirrored
-            && changes.FirstOrDefault(static c => MirroredConfigs.Follows(c.Name)).Name is { } followed
+            && changes.FirstOrDefault(static c => MirrorImage.FollowsConfig(c.Name)).Name is { } followed
         )
             return Reject(target, ErrorCode.PolicyViolation, MetadataErrorMessages.FollowsSource(mirrored, followed));
         if (target.IsGroup)

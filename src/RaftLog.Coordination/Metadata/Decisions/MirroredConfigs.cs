@@ -28,19 +28,13 @@ internal sealed class MirroredConfigs(MetadataImage image, ConfigLookup lookup)
 
     private readonly ImmutableSortedDictionary<string, string> _defaults = RestoreDecisions.DefaultsOf(lookup, image);
 
-    /// <summary>False for the configs that describe one cluster's object store or brokers.</summary>
-    internal static bool Follows(string name) =>
-        !name.StartsWith("remote.", StringComparison.Ordinal)
-        && !name.StartsWith("local.retention.", StringComparison.Ordinal)
-        && !name.EndsWith(".replication.throttled.replicas", StringComparison.Ordinal);
-
     /// <summary>Returns the changes that make a topic's configs follow the source, and the rejected configs.</summary>
     internal (ImmutableArray<ConfigChange> Changes, ImmutableArray<(SourceConfig, string)> Rejected) Follow(
         ImmutableSortedDictionary<string, string> current,
         SourceTopic source
     )
     {
-        var wanted = current.RemoveRange(current.Keys.Where(Follows));
+        var wanted = current.RemoveRange(current.Keys.Where(MirrorImage.FollowsConfig));
         List<(SourceConfig, string)> rejected = [];
         foreach (var config in source.Configs.Where(IsCopied))
         {
@@ -64,6 +58,6 @@ internal sealed class MirroredConfigs(MetadataImage image, ConfigLookup lookup)
 
     private bool IsCopied(SourceConfig config) =>
         config.IsOverride
-            ? Follows(config.Name)
+            ? MirrorImage.FollowsConfig(config.Name)
             : Essential.Contains(config.Name) && config.Value != _defaults.GetValueOrDefault(config.Name);
 }

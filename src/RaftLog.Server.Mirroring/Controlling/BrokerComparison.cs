@@ -1,0 +1,84 @@
+using System.Globalization;
+using RaftLog.Configs;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Mirroring.Sources;
+
+namespace RaftLog.Server.Mirroring.Controlling;
+
+/// <summary>Finds the APIs and limits that clients have at the source, and would lose in this cluster.</summary>
+internal sealed class BrokerComparison(SourceCluster source, MirrorServices services)
+{
+    private const string TimestampAfterMaxMs = "log.message.timestamp.after.max.ms";
+
+    /// <summary>The broker configs for which a lower value rejects clients, or expires their state earlier.</summary>
+    private static readonly string[] Limits =
+    [
+        BrokerConfigs.OffsetsRetentionMinutes,
+        BrokerConfigs.TransactionMaxTimeoutMs,
+        BrokerConfigs.TransactionalIdExpirationMs,
+        BrokerConfigs.GroupMaxSessionTimeoutMs,
+        BrokerConfigs.OffsetMetadataMaxBytes,
+        "message.max.bytes",
+        TimestampAfterMaxMs,
+    ];
+
+    /// <summary>
+    /// Names each API that is missing here, and each range of old versions. Clients negotiate newer ones away.
+    /// </summary>
+    internal static IEnumerable<string> FindMissingApis(
+        IEnumerable<ApiVersionsResponse.ApiVersion> source,
+        IEnumerable<ApiVersionsResponse.ApiVersion> own
+    ) =>
+        from api in source
+        let key = (ApiKey)api.ApiKey
+        let lowest = own.FirstOrDefault(each => each.ApiKey == api.ApiKey)?.MinVersion
+        where !IsBetweenBrokers(key) && (lowest is null || lowest > api.MinVersion)
+        orderby key
+        let name = Enum.IsDefined(key) ? $"{key}" : $"API {api.ApiKey}"
+        select lowest is null ? name : $"{name} before v{lowest}";
+
+    /// <exception cref="SourceException">The source cannot be read.</exception>
+    internal async Task<List<MirrorProblem>> RunAsync(SourceMetadata metadata, CancellationToken ct)
+    {
+        List<MirrorProblem> problems = [];
+        if (FindMissingApis(await source.ReadApisAsync(ct), services.Apis).ToList() is [_, ..] missing)
+            problems.Add(Problems.MissingApis.For(missing));
+        try
+        {
+            var configs = await source.ReadBrokerConfigsAsync(metadata.AnyBroker, ct);
+
+            // Kafka before 3.6 has one limit for past and future timestamps.
+            configs.TryAdd(TimestampAfterMaxMs, configs.GetValueOrDefault("log.message.timestamp.difference.max.ms"));
+            problems.AddRange(
+                from name in Limits
+                let theirs = NumberOf(configs.GetValueOrDefault(name))
+                let ours = NumberOf(services.Cluster.Configs.BrokerValue(services.Cluster.Image, name))
+                where ours < theirs
+                select Problems.LowerLimit(name, theirs ?? 0, ours ?? 0)
+            );
+        }
+        catch (SourceException e)
+        {
+            problems.Add(Problems.LimitsUnknown(e.Message));
+        }
+
+        return problems;
+    }
+
+    private static long? NumberOf(string? text) =>
+        long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    private static bool IsBetweenBrokers(ApiKey key) =>
+        key
+            is (>= ApiKey.LeaderAndIsr and <= ApiKey.ControlledShutdown)
+                or (>= ApiKey.Vote and <= ApiKey.EndQuorumEpoch)
+                or (>= ApiKey.UpdateRaftVoter and <= ApiKey.ReadShareGroupStateSummary)
+                or ApiKey.AlterPartition
+                or ApiKey.Envelope
+                or ApiKey.FetchSnapshot
+                or ApiKey.BrokerRegistration
+                or ApiKey.BrokerHeartbeat
+                or ApiKey.AllocateProducerIds
+                or ApiKey.ControllerRegistration
+                or ApiKey.AssignReplicasToDirs;
+}
