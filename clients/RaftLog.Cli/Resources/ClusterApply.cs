@@ -136,11 +136,15 @@ internal sealed class ClusterApply : Verb
                     plan.Prunes
                 )
             ),
+            Pruning = new(client.Admin, current.BrokerDefaults is null ? [] : wanted.BrokerDefaults ?? [], run.Token),
         };
         var access = new AccessPlanner(plan, run, client, folder);
         if ((wanted.Topics, current.Topics) is ({ } topics, { } currentTopics))
             await configs.PlanTopicsAsync(
-                WithReplicationFactor(topics, (short?)run.Get(_replicationFactor)),
+                await new StandbyTopics(run, plan).AdjustAsync(
+                    WithReplicationFactor(topics, (short?)run.Get(_replicationFactor)),
+                    currentTopics
+                ),
                 currentTopics,
                 wanted.AreTopicsIncomplete
             );

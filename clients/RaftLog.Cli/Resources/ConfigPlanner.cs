@@ -28,6 +28,8 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
 
     internal required RetentionOrder Order { get; init; }
 
+    internal required PrunedRetention Pruning { get; init; }
+
     /// <summary>Lists the configs that a plan sets or deletes.</summary>
     internal static IEnumerable<string> NamesOfChanges(
         Dictionary<string, string> wanted,
@@ -189,6 +191,8 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
                 [],
                 () => admin.CreatePartitionsAsync(name, total, ct)
             );
+        if (plan.Prunes && await Pruning.FindLossAsync(name, wanted.Configs, current.Configs) is { } loss)
+            plan.Errors.Add($"topic {name}: {loss}");
         await PlanConfigsAsync(
             (ResourceKind.Topics, name, $"topic {name}"),
             wanted.Configs,

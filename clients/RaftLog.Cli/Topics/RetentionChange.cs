@@ -62,6 +62,48 @@ internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDi
         return isHarmless ? Confirmation.Never : ConfirmationOf(DeletingConfigs);
     }
 
+    /// <summary>True if the new values keep less than the old, and the topic may have records beyond them.</summary>
+    internal async Task<bool> DeletesPresentRecordsAsync(AdminClient admin, string topic, CancellationToken ct)
+    {
+        var added =
+            Kafka.ParseCleanupPolicy(After(Kafka.CleanupPolicy))
+            & ~Kafka.ParseCleanupPolicy(Before(Kafka.CleanupPolicy));
+        if (
+            added.HasFlag(CleanupPolicy.Compact)
+            || CompactsEarlier(Kafka.MinCompactionLagMs)
+            || CompactsEarlier(Kafka.DeleteRetentionMs)
+        )
+            return await HasRecordsBeforeAsync(admin, topic, Position.End, ct);
+        return MayHavePolicy(CleanupPolicy.Delete)
+            && (added.HasFlag(CleanupPolicy.Delete) || Lowers(Kafka.RetentionMs) || Lowers(Kafka.RetentionBytes))
+            && await MayHaveExpiredRecordsAsync(admin, topic, ct);
+
+        // A negative limit is none.
+        bool Lowers(string limit) =>
+            NumberOf(After(limit)) is >= 0 and var after
+            && NumberOf(Before(limit)) is { } before
+            && (before < 0 || before > after);
+    }
+
+    private static async Task<bool> HasRecordsBeforeAsync(
+        AdminClient admin,
+        string topic,
+        Position position,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, ct);
+            var kept = await admin.ListOffsetsAsync(topic, position, ct);
+            return kept.Any(partition => partition.Value > starts.GetValueOrDefault(partition.Key));
+        }
+        catch (RaftLogException)
+        {
+            return true;
+        }
+    }
+
     private static Confirmation ConfirmationOf(IEnumerable<string> configs) =>
         configs
             .Select(static name =>
@@ -95,7 +137,7 @@ internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDi
         MayHavePolicy(CleanupPolicy.Compact) && !(NumberOf(After(delay)) >= NumberOf(Before(delay)));
 
     /// <summary>Offsets show only the age of records. With a size limit or scheduling, every record counts.</summary>
-    private async Task<bool> MayHaveExpiredRecordsAsync(AdminClient admin, string topic, CancellationToken ct)
+    private Task<bool> MayHaveExpiredRecordsAsync(AdminClient admin, string topic, CancellationToken ct)
     {
         var firstKept = Position.End;
         if (
@@ -108,15 +150,6 @@ internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDi
             firstKept = Position.AtTime(DateTimeOffset.FromUnixTimeMilliseconds(oldestMs));
         }
 
-        try
-        {
-            var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, ct);
-            var kept = await admin.ListOffsetsAsync(topic, firstKept, ct);
-            return kept.Any(partition => partition.Value > starts.GetValueOrDefault(partition.Key));
-        }
-        catch (RaftLogException)
-        {
-            return true;
-        }
+        return HasRecordsBeforeAsync(admin, topic, firstKept, ct);
     }
 }

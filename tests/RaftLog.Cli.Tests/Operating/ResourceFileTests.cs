@@ -235,6 +235,34 @@ public class ResourceFileTests(LiveCluster shared)
     }
 
     [Fact]
+    public async Task Only_a_stated_retention_deletes_present_records()
+    {
+        await using var live = await LiveCluster.StartAsync(1);
+        var shell = live.Administrator();
+        await shell.DoAsync("topic create orders young -c retention.ms=90d");
+        await shell.DoAsync("produce young", "today\n");
+        await using var producer = live.Client.CreateProducer<string, string>();
+        var old = new RecordOptions { Timestamp = DateTimeOffset.UtcNow.AddDays(-20) };
+        await producer.SendAsync("orders", "k", "old", old, TestContext.Current.CancellationToken);
+        shell.Write("omitted.yaml", "topics: { orders: {}, young: {} }");
+        shell.Write("stated.yaml", "topics: { orders: { configs: { retention.ms: 604800000 } }, young: {} }");
+
+        (await shell.RunAsync("cluster apply omitted.yaml --prune --yes")).Fails(
+            ExitCode.Conflict,
+            "topic orders: It has records that the default retention.ms=604800000 would delete"
+        );
+        Assert.Equal(2, (await shell.DoAsync("cluster apply stated.yaml --prune --yes -o json")).Items.Length);
+
+        await shell.DoAsync("topic create prices -c cleanup.policy=compact -c min.compaction.lag.ms=30d");
+        await shell.DoAsync("produce prices -k k", "1\n");
+        shell.Write("lag.yaml", "topics: { prices: { configs: { cleanup.policy: compact } } }");
+        (await shell.RunAsync("cluster apply lag.yaml --prune --yes")).Fails(
+            ExitCode.Conflict,
+            "min.compaction.lag.ms=0 would delete"
+        );
+    }
+
+    [Fact]
     public async Task A_topic_gets_its_new_configs_and_loses_its_old_ones_in_one_request()
     {
         await using var live = await LiveCluster.StartAsync(1);
