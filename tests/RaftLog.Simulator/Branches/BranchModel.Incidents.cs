@@ -48,9 +48,15 @@ internal sealed partial class BranchModel
 
         // The source's groups must be on its current branches, as they are soon after an incident.
         if (_standby is null)
+        {
             CheckRecords();
+            _registry.ForgetMissing();
+        }
+
         _site.ForgetOldMetadata();
         (_standby ??= new(_site, _processors, _random.Fork(), Work)).Step();
+        if (_standby.CheckpointAtMs is { } checkpointMs)
+            _registry.CheckStandby(_standby.Site, checkpointMs);
 
         void Work()
         {
@@ -77,8 +83,7 @@ internal sealed partial class BranchModel
         _site.Loop.Pass(TimeSpan.FromSeconds(2), slack: TimeSpan.Zero);
         _site.BackUp();
 
-        // The standby has no schemas, and its topics are unrelated to those in the earlier backups.
-        _registry.Forget();
+        // The standby's topics are unrelated to those in the earlier backups.
         _folders.Clear();
         _offlineBackups.Clear();
         _standby = null;

@@ -65,7 +65,7 @@ internal sealed partial class BranchModel
             (14, Produce),
             (50, () => Process(Pick(_processors))),
             (8, () => _site.Loop.Pass(TimeSpan.FromSeconds(_random.Next(50)), slack: TimeSpan.Zero)),
-            (Sometimes(5), _registry.Register),
+            (Sometimes(5), ChangeSchemas),
             (Sometimes(2), () => Pick(_processors).Stop()),
             (Sometimes(2), _site.BackUp),
             (Sometimes(4), _site.FailOver),
@@ -95,6 +95,14 @@ internal sealed partial class BranchModel
     {
         _site.Loop.Statistics.Sometimes(kind);
         _site.Note($"== {kind} {detail}");
+    }
+
+    private void ChangeSchemas()
+    {
+        var subject = $"subject{_random.Next(3)}";
+        if (_random.Chance(0.2))
+            _registry.DeleteSubject(subject);
+        _registry.Register(subject);
     }
 
     private void CreateTopics()

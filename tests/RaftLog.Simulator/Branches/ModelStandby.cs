@@ -3,6 +3,7 @@ using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Coordination.Schemas;
 using RaftLog.Replication.Mirroring;
 using RaftLog.Server.Mirroring;
 using RaftLog.Server.Mirroring.Controlling;
@@ -23,6 +24,8 @@ internal sealed class ModelStandby : ICheckpointSource, ICheckpointTarget
     private readonly DeterministicRandom _random;
     private readonly Action _work;
     private Checkpoints _checkpoints;
+    private bool _hasPositions;
+    private bool _hasSchemas;
 
     internal ModelStandby(ModelSite source, ModelProcessor[] processors, DeterministicRandom random, Action work)
     {
@@ -37,10 +40,14 @@ internal sealed class ModelStandby : ICheckpointSource, ICheckpointTarget
 
     public long NowMs => Site.Loop.NowMs;
 
+    public long? SchemasCopiedAtMs { get; private set; }
+
+    internal long? CheckpointAtMs => _checkpoints.CompleteAtMs;
+
     internal ModelSite Site { get; }
 
-    /// <summary>True once the groups have positions here, without which a promotion promises nothing.</summary>
-    internal bool HasCheckpoint { get; private set; }
+    /// <summary>True once positions and schemas are here, without which a promotion promises nothing.</summary>
+    internal bool HasCheckpoint => _hasPositions && _hasSchemas;
 
     private List<string> SourceTopics => [.. _source.Cluster.Image.TopicsByName.Keys.Where(Mirror.Selects)];
 
@@ -124,7 +131,7 @@ internal sealed class ModelStandby : ICheckpointSource, ICheckpointTarget
                 );
         }
 
-        HasCheckpoint |= survey.Groups.TrueForAll(static group => group.Offsets.Count > 0);
+        _hasPositions |= survey.Groups.TrueForAll(static group => group.Offsets.Count > 0);
         return Task.FromResult<List<MirrorProblem>>([]);
     }
 
@@ -162,7 +169,9 @@ internal sealed class ModelStandby : ICheckpointSource, ICheckpointTarget
         foreach (var log in Copies.Where(_ => _random.Chance(0.85)).ToList())
             Copy(log);
         if (_random.Chance(0.1))
-            _checkpoints = new(Mirror.Source, this, this);
+            (_checkpoints, SchemasCopiedAtMs) = (new(Mirror.Source, this, this), null);
+        if (_random.Chance(0.7))
+            CopySchemas();
         if (_random.Chance(0.7))
             _checkpoints.RunAsync(CancellationToken.None).GetAwaiter().GetResult();
     }
@@ -196,6 +205,32 @@ internal sealed class ModelStandby : ICheckpointSource, ICheckpointTarget
     {
         _work();
         return Task.FromResult(read());
+    }
+
+    /// <summary>A pass may end after any version.</summary>
+    private void CopySchemas()
+    {
+        var (source, before) = (ModelRegistry.ImageOf(_source), ModelRegistry.ImageOf(Site));
+        ModelRegistry.Decide(Site, image => MirroredSchemas.ReserveIds(image, source.HighestId));
+        _hasSchemas = true;
+        foreach (var key in source.Subjects.Keys.SelectMany(each => source.VersionsOf(each, withDeleted: true)))
+        {
+            if (_random.Chance(0.05))
+                return;
+            ModelRegistry.Decide(Site, image =>
+                MirroredSchemas.Copy(
+                    image,
+                    new(key.Subject, source.SchemaOf(key), image, source.IdOf(key), key.Version),
+                    Mirror.Source,
+                    isDeleted: source.Find(key) is { Deleted: true }
+                )
+            );
+        }
+
+        var after = ModelRegistry.ImageOf(Site);
+        if (before.Schemas.Keys.FirstOrDefault(id => !after.UsesOf(id, withDeleted: true).Any()) is > 0 and var lost)
+            throw new ViolationException("MeaningsStay", $"the standby no longer serves schema id {lost}");
+        SchemasCopiedAtMs = NowMs;
     }
 
     private void Copy(ModelLog copy)
