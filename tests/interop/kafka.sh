@@ -65,11 +65,16 @@ log.dirs=$data/logs
 offsets.topic.replication.factor=1
 END
   printf '%s\n' "$@" >>"$data/properties"
-  tool kafka.tools.StorageTool format -t MkU3OEVBNTcwNTJENDM2Qg -c "$data/properties" && restart_kafka
+  format_kafka "$data/properties" && restart_kafka
 }
 
+format_kafka() { tool kafka.tools.StorageTool format -t MkU3OEVBNTcwNTJENDM2Qg -c "$1"; }
+
+# launch_kafka NAME PROPERTIES
+launch_kafka() { launch "$1" java -Xmx512m -Dlog4j2.configurationFile="$work/log4j2.yaml" -cp "$kafka/libs/*" kafka.Kafka "$2"; }
+
 restart_kafka() {
-  launch kafka java -Xmx512m -Dlog4j2.configurationFile="$work/log4j2.yaml" -cp "$kafka/libs/*" kafka.Kafka "$work/kafka/properties"
+  launch_kafka kafka "$work/kafka/properties"
   await kafka accepts_connections "$kafka_address"
 }
 

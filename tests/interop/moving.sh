@@ -4,57 +4,22 @@
 #   RAFTLOG_KAFKA=FOLDER tests/interop/moving.sh BROKER CLI [KILLS]
 set -u
 broker=$(realpath "${1:?usage: moving.sh BROKER CLI [KILLS]}") cli=$(realpath "${2:?name the CLI: raftlog}") kills=${3:-20}
-. "$(dirname "$0")/kafka.sh"
-page=$repository/docs/operating/moving-from-kafka.md
-needs jq kcat openssl python3
-needs_kafka
-cd "$work" || exit
-unset "${!RAFTLOG_@}"
-export XDG_CONFIG_HOME=$work XDG_STATE_HOME=$work RAFTLOG_PASSWORD_MIRROR=mirror-secret RAFTLOG_PASSWORD_BILLING=billing-secret
-echo "$RAFTLOG_PASSWORD_MIRROR" >mirror.password
+. "$(dirname "$0")/moving-guide.sh"
+open_to_everyone=false
 read -r -a kafka_ports < <(free_ports 3)
 old=127.0.0.1:${kafka_ports[0]} secured=127.0.0.1:${kafka_ports[1]}
 codecs=(none gzip snappy lz4 zstd) protocols=(classic consumer)
 
-raftlog() { timeout 180 "$cli" "$@" --yes; }
-gives() { raftlog "${@:2}" -o json | tee /dev/stderr | jq -en "input | $1"; }
 has_problem() { gives "any(.items[].problems[]; .code == \"$1\" and .resources == [\"$2\"])" mirror status --profile new; }
-is_caught_up() { gives '.items[0] | .state == "copying" and .lag == 0' mirror status --profile new; }
-
-# with_addresses: replaces the page's example addresses.
-with_addresses() { sed "s/kafka-1:9092/$1/; s/raftlog-1:9092/$new/; s/raftlog-1:9644/127.0.0.1:${admin_ports[1]}/"; }
-
-# follow HEADING: runs the shell blocks of the page's section, and stops at the first failure.
-follow() {
-  awk -v heading="$1" '/^#/ { inside = $0 == heading } inside && /```$/ { code = 0 } code; inside && /```sh$/ { code = 1 }' "$page" |
-    with_addresses "$old" >section.sh
-  [ -s section.sh ] || return
-  while read -r line; do echo "\$ $line" && eval "$line" </dev/null || return; done <section.sh
-}
 
 start_source() {
-  openssl req -x509 -newkey rsa:2048 -noenc -days 2 -subj /CN=127.0.0.1 -addext subjectAltName=IP:127.0.0.1 -keyout kafka.pem -out kafka-ca.crt 2>/dev/null
-  cat kafka-ca.crt >>kafka.pem
   local controller=127.0.0.1:${kafka_ports[2]}
   kafka_address=$old
   start_kafka "listeners=PLAINTEXT://$old,SASL_SSL://$secured,CONTROLLER://$controller" "advertised.listeners=PLAINTEXT://$old,SASL_SSL://$secured" \
     "controller.quorum.voters=1@$controller" listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL \
-    ssl.keystore.type=PEM "ssl.keystore.location=$work/kafka.pem" sasl.enabled.mechanisms=SCRAM-SHA-512 \
-    'listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;' \
-    authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer super.users=User:ANONYMOUS \
+    "${kafka_security[@]}" \
     transaction.state.log.{replication.factor,min.isr,num.partitions}=1 offsets.topic.num.partitions=1 group.initial.rebalance.delay.ms=0 \
     log.cleaner.backoff.ms=200 broker.session.timeout.ms=2000 broker.heartbeat.interval.ms=500
-}
-
-start_target() {
-  plan_cluster
-  new=$bootstrap
-  cat >broker.yaml <<END
-listeners: [{ address: 127.0.0.1 }]
-security: { authorizer: acl, superUsers: ["User:ANONYMOUS"] }
-END
-  sed 's/^   //' "$page" | block yaml /dev/stdin | with_addresses "$secured" >>broker.yaml
-  start_nodes 1 2 3
 }
 
 # records SERVERS TOPIC ISOLATION: prints every field of every record, as librdkafka reads them.
