@@ -18,4 +18,13 @@ public sealed class HandlerContext<TKey, TValue>
     /// The attempt number, starting at 1. Resets after a restart or rebalance. Always 1 for a batch of several records.
     /// </summary>
     public int Attempt { get; init; } = 1;
+
+    /// <summary>The bytes of each of <see cref="Records"/>.</summary>
+    internal IReadOnlyList<ConsumedRecord<byte[], byte[]>> RawRecords { get; init; } = [];
+
+    /// <summary>The delivery of a queue handler; null for other handlers.</summary>
+    internal ShareDelivery<TKey, TValue>? Delivery { get; init; }
+
+    /// <summary>The part of a batch that the handler gets; null for all records.</summary>
+    internal IReadOnlyList<ConsumedRecord<TKey, TValue>>? Selection { get; set; }
 }

@@ -287,6 +287,22 @@ public sealed class RaftLogBuilder
         return this;
     }
 
+    internal T Get<T>(IServiceProvider provider)
+        where T : notnull =>
+        Name.Length == 0 ? provider.GetRequiredService<T>() : provider.GetRequiredKeyedService<T>(Name);
+
+    /// <param name="handler">The only handler that the middleware applies to; null for all.</param>
+    /// <param name="inbox">The name of the context, if the middleware is its inbox.</param>
+    internal RaftLogBuilder Register<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware
+    >(Type? handler, string? inbox = null)
+        where TMiddleware : class
+    {
+        Services.TryAddScoped<TMiddleware>();
+        Services.AddKeyedSingleton(HandlersKey, new MiddlewareRegistration(typeof(TMiddleware), handler, inbox));
+        return this;
+    }
+
     private string HandlersKey => $"RaftLog handlers of {Name}";
 
     private static Action<IServiceProvider, TOptions> WithoutServices<TOptions>(Action<TOptions> configure)
@@ -332,7 +348,12 @@ public sealed class RaftLogBuilder
                 {
                     Options = options,
                     Call = callOf(provider),
-                    Pipeline = CreatePipeline(provider, typeof(THandler), options.GroupId),
+                    Pipeline = CreatePipeline(
+                        provider,
+                        typeof(THandler),
+                        options.GroupId,
+                        isExactlyOnce: transactions is not null
+                    ),
                     Transactions = transactions,
                     Batching = batching,
                     Status = status,
@@ -386,17 +407,12 @@ public sealed class RaftLogBuilder
         return this;
     }
 
-    private RaftLogBuilder Register<
-        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware
-    >(Type? handler)
-        where TMiddleware : class
-    {
-        Services.TryAddScoped<TMiddleware>();
-        Services.AddKeyedSingleton(HandlersKey, new MiddlewareRegistration(typeof(TMiddleware), handler));
-        return this;
-    }
-
-    private HandlerPipeline CreatePipeline(IServiceProvider provider, Type handler, string group)
+    private HandlerPipeline CreatePipeline(
+        IServiceProvider provider,
+        Type handler,
+        string group,
+        bool isExactlyOnce = false
+    )
     {
         var handlers = provider.GetKeyedServices<HandlerRegistration>(HandlersKey).Select(static h => h.Handler);
         var middleware = provider.GetKeyedServices<MiddlewareRegistration>(HandlersKey).ToList();
@@ -406,24 +422,44 @@ public sealed class RaftLogBuilder
         )
         {
             throw new InvalidOperationException(
-                $"AddMiddleware<{unused.Middleware.Name}, {unknown.Name}>: {unknown.Name} is not a handler of this cluster. Add it, or name another."
+                $"{(unused.Inbox is null ? $"AddMiddleware<{unused.Middleware.Name}" : $"AddInbox<{unused.Inbox}")}, {unknown.Name}>: {unknown.Name} is not a handler of this cluster. Add it, or name another."
             );
         }
 
+        middleware.RemoveAll(m => m.Handler is not null && m.Handler != handler);
         return new HandlerPipeline(
             provider.GetRequiredService<IServiceScopeFactory>(),
             handler,
             group,
-            [.. middleware.Where(m => m.Handler is null || m.Handler == handler).Select(static m => m.Middleware)]
+            [
+                .. middleware.Where(static m => m.Inbox is null).Select(static m => m.Middleware),
+                .. InboxOf(handler, isExactlyOnce, middleware),
+            ]
         );
+    }
+
+    /// <summary>
+    /// A handler has at most one inbox, directly around it. Anything in between could hide a failure from the inbox, or
+    /// commit a mark without the handler's changes.
+    /// </summary>
+    private static IEnumerable<Type> InboxOf(Type handler, bool isExactlyOnce, List<MiddlewareRegistration> middleware)
+    {
+        var all = middleware.FindAll(static m => m.Inbox is not null);
+        var named = all.FindAll(static m => m.Handler is not null);
+        return (named.Count > 0 ? named : all).DistinctBy(static m => m.Middleware).ToList() switch
+        {
+            [var first, var second, ..] => throw new InvalidOperationException(
+                $"{handler.Name} has inboxes in {first.Inbox} and {second.Inbox}, but only one transaction can hold its changes. Name that context with AddInbox<TContext, {handler.Name}>."
+            ),
+            [var only] when isExactlyOnce => throw new InvalidOperationException(
+                $"{handler.Name} is an exactly-once handler. An inbox would skip its repeats, and so lose their output. Make it an ordinary handler that calls AddRecordAsync, or name the other handlers with AddInbox<{only.Inbox}, THandler>."
+            ),
+            var inboxes => inboxes.Select(static m => m.Middleware),
+        };
     }
 
     private Subscriptions SubscriptionsOf(IServiceProvider provider) =>
         provider.GetRequiredKeyedService<Subscriptions>(HandlersKey);
-
-    private T Get<T>(IServiceProvider provider)
-        where T : notnull =>
-        Name.Length == 0 ? provider.GetRequiredService<T>() : provider.GetRequiredKeyedService<T>(Name);
 
     private ProducerOptions<TKey, TValue> ProducerOptionsOf<TKey, TValue>(IServiceProvider provider) =>
         provider.GetRequiredService<IOptionsMonitor<ProducerOptions<TKey, TValue>>>().Get(Name);
@@ -447,5 +483,6 @@ public sealed class RaftLogBuilder
 
     /// <param name="Middleware">A service that implements <see cref="IHandlerMiddleware"/>.</param>
     /// <param name="Handler">The only handler that it applies to; null for all handlers of the cluster.</param>
-    private sealed record MiddlewareRegistration(Type Middleware, Type? Handler);
+    /// <param name="Inbox">The name of the context, if the middleware is its inbox.</param>
+    private sealed record MiddlewareRegistration(Type Middleware, Type? Handler, string? Inbox);
 }

@@ -22,7 +22,7 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
         "ProtoBuf.ProtoException",
     ];
 
-    private static readonly ConditionalWeakTable<Exception, object?> MarkedMalformed = [];
+    private static readonly ConditionalWeakTable<Exception, object> Marks = [];
 
     /// <summary>True if the record may be valid. Such a record is neither skipped nor dead-lettered.</summary>
     internal bool IsTransient => Kind is FailureKind.Outage or FailureKind.Output or FailureKind.Unknown;
@@ -33,14 +33,16 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
             ? $"waits for its deserializer to succeed. If the record is malformed, throw a FormatException. {Reason.Message}"
             : $"waits for a dependency: {Reason.Message}";
 
-    /// <summary>Makes an exception of any type prove a record malformed, unless it reports an outage.</summary>
-    internal static void MarkMalformed(Exception reason) => MarkedMalformed.AddOrUpdate(reason, null);
+    /// <summary>
+    /// Classifies an exception of any type, unless it has a mark already. A cause that is an outage prevails.
+    /// </summary>
+    internal static void Mark(Exception reason, FailureKind kind) => Marks.TryAdd(reason, kind);
 
     internal static Failure OfDeserializer(Exception reason) =>
         new(
             reason,
             HasCause(reason, IsOutage) ? FailureKind.Outage
-                : HasCause(reason, static e => IsMalformed(e) || MarkedMalformed.TryGetValue(e, out _))
+                : HasCause(reason, static e => IsMalformed(e) || IsMarked(e, FailureKind.Malformed))
                     ? FailureKind.Malformed
                 : FailureKind.Unknown
         );
@@ -52,9 +54,14 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
     internal static Failure OfHandler(Exception reason) =>
         new(
             reason,
-            HasCause(reason, static e => e is RaftLogException { IsUnattributed: true } || IsRegistryOutage(e))
+            HasCause(reason, static e =>
+                    e is RaftLogException { IsUnattributed: true }
+                    || IsRegistryOutage(e)
+                    || IsMarked(e, FailureKind.Outage)
+                )
                     ? FailureKind.Outage
-                : HasCause(reason, IsOutputRefused) ? FailureKind.Output
+                : HasCause(reason, static e => IsOutputRefused(e) || IsMarked(e, FailureKind.Output))
+                    ? FailureKind.Output
                 : FailureKind.Handler
         );
 
@@ -70,7 +77,7 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
                     or ErrorCode.SaslAuthenticationFailed
             };
 
-    private static bool HasCause(Exception? failure, Func<Exception, bool> matches) =>
+    internal static bool HasCause(Exception? failure, Func<Exception, bool> matches) =>
         failure switch
         {
             null => false,
@@ -79,6 +86,9 @@ internal sealed record Failure(Exception Reason, FailureKind Kind)
             AggregateException several => several.InnerExceptions.Any(cause => HasCause(cause, matches)),
             _ => matches(failure) || HasCause(failure.InnerException, matches),
         };
+
+    private static bool IsMarked(Exception e, FailureKind kind) =>
+        Marks.TryGetValue(e, out var mark) && (FailureKind)mark == kind;
 
     private static bool IsOutage(Exception e) =>
         e is IOException or TimeoutException or HttpRequestException or SocketException or OperationCanceledException

@@ -6,7 +6,9 @@ using RaftLog.Records;
 
 namespace RaftLog.Client.Hosting.ExactlyOnce;
 
-/// <summary>Serializes records that are written later, with the options that <c>AddProducer</c> has registered.</summary>
+/// <summary>
+/// Serializes records that are written later, with the options that <c>AddProducer</c> has registered.
+/// </summary>
 /// <param name="services">Provides the serializers.</param>
 /// <param name="cluster">The application's name for the cluster.</param>
 /// <param name="isBlocking">True to call every serializer synchronously, so that the returned task is complete.</param>

@@ -188,7 +188,11 @@ internal sealed class BatchWorker<TKey, TValue>(
         try
         {
             RawRecord[] originals = [.. batch.Select(record => worker.OriginalOf(record))];
-            var attempt = worker.Processor.TryBatchAsync(originals, CallAsync, worker.ShutdownTimeout);
+            var attempt = worker.Processor.TryBatchAsync(
+                originals,
+                (records, ct) => CallAsync(records, originals, ct),
+                worker.ShutdownTimeout
+            );
             if (await attempt.ConfigureAwait(false) is { } failure)
                 return failure;
         }
@@ -202,8 +206,14 @@ internal sealed class BatchWorker<TKey, TValue>(
         return null;
     }
 
-    private async ValueTask CallAsync(IReadOnlyList<ConsumedRecord<TKey, TValue>> records, CancellationToken ct) =>
-        await handler.Pipeline.RunAsync(batching.Call, records, records, attempt: 1, ct).ConfigureAwait(false);
+    private async ValueTask CallAsync(
+        IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
+        RawRecord[] originals,
+        CancellationToken ct
+    ) =>
+        await handler
+            .Pipeline.RunAsync(batching.Call, records, records, originals, attempt: 1, ct)
+            .ConfigureAwait(false);
 
     private static TopicPartition PartitionOf(RawRecord record) => new(record.Topic, record.Partition);
 

@@ -50,6 +50,7 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
         HandlerCall<TInput> call,
         TInput input,
         IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
+        IReadOnlyList<ConsumedRecord<byte[], byte[]>> rawRecords,
         int attempt,
         CancellationToken ct
     )
@@ -62,7 +63,7 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
                 var running =
                     middleware.Length == 0
                         ? call(scope.ServiceProvider, input, ct)
-                        : RunMiddlewareAsync(scope.ServiceProvider, call, input, records, attempt, ct);
+                        : RunMiddlewareAsync(scope.ServiceProvider, call, input, records, rawRecords, attempt, ct);
                 return await running.ConfigureAwait(false);
             }
         }
@@ -78,6 +79,7 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
         HandlerCall<TInput> call,
         TInput input,
         IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
+        IReadOnlyList<ConsumedRecord<byte[], byte[]>> rawRecords,
         int attempt,
         CancellationToken ct
     )
@@ -88,6 +90,8 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
             HandlerType = handler,
             GroupId = group,
             Attempt = attempt,
+            RawRecords = rawRecords,
+            Delivery = input as ShareDelivery<TKey, TValue>,
         };
         return await InvokeAsync(0, ct).ConfigureAwait(false);
 
@@ -97,7 +101,7 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
             using var alias = given == ct ? null : new HandlerAttempt(given, HandlerAttempt.Of(ct));
             var token = alias?.Token ?? ct;
             if (index == middleware.Length)
-                return await call(scope, input, token).ConfigureAwait(false);
+                return await call(scope, context.Selection is TInput part ? part : input, token).ConfigureAwait(false);
 
             // The last call of next, and the calls that were still running when it began, such as one that timed out.
             List<Task<IReadOnlyList<OutputRecord>>> calls = [];

@@ -65,5 +65,7 @@ internal sealed class QueueLoop<TKey, TValue>(
     public ValueTask DisposeAsync() => _consumer.DisposeAsync();
 
     private async ValueTask HandleAsync(ShareDelivery<TKey, TValue> delivery, CancellationToken ct) =>
-        await pipeline.RunAsync(call, delivery, [delivery.Record], delivery.DeliveryCount, ct).ConfigureAwait(false);
+        await pipeline
+            .RunAsync(call, delivery, [delivery.Record], [delivery.RawRecord], delivery.DeliveryCount, ct)
+            .ConfigureAwait(false);
 }

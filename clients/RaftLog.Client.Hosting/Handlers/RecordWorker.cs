@@ -89,12 +89,12 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
     /// <returns>Null on success.</returns>
     internal async ValueTask<Failure?> TryAsync(RawRecord record, int attempt, CancellationToken stopOrRevoke)
     {
-        var batchLock = handler.Batching is null ? null : handler.BatchLock;
+        var (batchLock, original) = (handler.Batching is null ? null : handler.BatchLock, OriginalOf(record));
         if (batchLock is not null)
             await batchLock.WaitAsync(stopOrRevoke).ConfigureAwait(false);
         try
         {
-            return await Processor.TryAsync(OriginalOf(record), CallAsync, ShutdownTimeout).ConfigureAwait(false);
+            return await Processor.TryAsync(original, CallAsync, ShutdownTimeout).ConfigureAwait(false);
         }
         finally
         {
@@ -104,7 +104,7 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
         async ValueTask CallAsync(ConsumedRecord<TKey, TValue> typed, CancellationToken ct)
         {
             var output = await handler
-                .Pipeline.RunAsync(handler.Call, typed, [typed], attempt, ct)
+                .Pipeline.RunAsync(handler.Call, typed, [typed], [original], attempt, ct)
                 .ConfigureAwait(false);
             Committer?.Put(record, output);
         }

@@ -15,6 +15,9 @@ internal sealed class KeyPartitioner(PartitionerKind kind, RecordPartitioner? cu
 
     internal static KeyPartitioner Default { get; } = new(PartitionerKind.Murmur2, custom: null);
 
+    /// <summary>Null for a custom partitioner.</summary>
+    internal PartitionerKind? Kind => custom is null ? kind : null;
+
     /// <summary>Returns the partition of a key; null if any partition will do.</summary>
     /// <exception cref="InvalidOperationException">
     /// The custom partitioner returned a partition that does not exist.

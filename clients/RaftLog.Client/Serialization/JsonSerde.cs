@@ -40,7 +40,7 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> type, JsonWriterOptions write
         catch (Exception e) when (!IsProgramError(e))
         {
             // A constructor, setter or converter has rejected the data. Retry rules may name the exception's type.
-            Failure.MarkMalformed(e);
+            Failure.Mark(e, FailureKind.Malformed);
             throw;
         }
     }

@@ -34,7 +34,7 @@ public sealed class ShareDelivery<TKey, TValue>
         (Record, DeliveryCount) = (record, deliveryCount);
 
     internal ShareDelivery(ConsumedRecord<TKey, TValue> record, HeldRecord held)
-        : this(record, held.DeliveryCount) => _held = held;
+        : this(record, held.DeliveryCount) => (_held, RawRecord) = (held, held.Record.GetValueOrDefault());
 
     /// <summary>The record.</summary>
     public ConsumedRecord<TKey, TValue> Record { get; }
@@ -51,6 +51,9 @@ public sealed class ShareDelivery<TKey, TValue>
 
     /// <summary>The application's acknowledgement so far.</summary>
     public ShareOutcome Outcome => _held?.Acknowledgement?.Outcome ?? (ShareOutcome)Volatile.Read(ref _outcome);
+
+    /// <summary>The bytes of <see cref="Record"/>; the default for a delivery without a consumer.</summary>
+    internal ConsumedRecord<byte[], byte[]> RawRecord { get; }
 
     /// <summary>
     /// Reports that the record was processed. The acknowledgement is sent even if the task is not awaited.
