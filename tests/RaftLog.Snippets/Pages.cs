@@ -40,6 +40,7 @@ internal static class Pages
         {
             // tests/programs/install.sh
             { Page: "clients/RaftLog.Aspire.Hosting/README.md", Ordinal: 0 } => true,
+            { Page: "clients/RaftLog.Client.EntityFrameworkCore/README.md", Ordinal: 0 } => true,
 
             // tests/programs/wolverine.sh
             { Page: "docs/clients/wolverine-outbox.md", Ordinal: 0 } => true,

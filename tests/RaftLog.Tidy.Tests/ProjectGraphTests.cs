@@ -48,6 +48,7 @@ public partial class ProjectGraphTests
         ["Client.SchemaRegistry.Json"] = ["Client.SchemaRegistry"],
         ["Client.SchemaRegistry.Protobuf"] = ["Client.SchemaRegistry"],
         ["Client.Hosting"] = ["Client"],
+        ["Client.EntityFrameworkCore"] = ["Client.Hosting"],
         ["Broker.Hosting"] = ["Client", "Server"],
         ["Aspire.Hosting"] = ["Client", "Testing"],
         ["Cli"] = ["Admin", "Client", "Client.SchemaRegistry", "Server.Launcher"],
@@ -85,6 +86,7 @@ public partial class ProjectGraphTests
         ["Server.Mirroring"] =
         [
             "Client.Core",
+            "Server.SchemaRegistry",
             "Server.CoordinatorRuntime",
             "Server.Cluster",
             "Server.Configuration",

@@ -10,7 +10,7 @@ broker=$(realpath "${1:?usage: install.sh BROKER}")
 . "$(dirname "$0")/../lib.sh"
 needs_isolation
 clone=$work/clone
-packages="RaftLog.Aspire.Hosting RaftLog.Broker.Hosting RaftLog.Client RaftLog.Client.Hosting RaftLog.Testing"
+packages="RaftLog.Aspire.Hosting RaftLog.Broker.Hosting RaftLog.Client RaftLog.Client.EntityFrameworkCore RaftLog.Client.Hosting RaftLog.Testing"
 packages+=" $(echo RaftLog.Client.SchemaRegistry{,.Avro,.Json,.Protobuf})"
 # A unique version prevents NuGet from using a previously cached package.
 version=0.0.0-commit.$(date +%s)
@@ -25,6 +25,10 @@ program() {
   block csharp "$readme" >"$folder/Program.cs"
   case $package in
     RaftLog.Client.Hosting | RaftLog.Broker.Hosting) host='<PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.*" />' ;;
+    RaftLog.Client.EntityFrameworkCore)
+      host='<PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.*" /><PackageReference Include="Microsoft.EntityFrameworkCore.Sqlite" Version="10.0.*" />'
+      harmless="$harmless;NU1603"
+      ;;
     RaftLog.Aspire.Hosting) sdk=$(grep -h '<Sdk Name="Aspire' "$clone/clients/samples/aspire/"*.csproj) ;;
   esac
   # Allow NU1603 for a clone: only the packages declare which versions are acceptable if a registry lacks the lowest.

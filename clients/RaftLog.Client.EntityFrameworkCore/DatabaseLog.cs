@@ -1,0 +1,30 @@
+using Microsoft.Extensions.Logging;
+
+namespace RaftLog.Client.EntityFrameworkCore;
+
+/// <summary>Log messages of the outbox and the inbox. Event ids 400-419.</summary>
+internal static partial class DatabaseLog
+{
+    [LoggerMessage(
+        400,
+        LogLevel.Information,
+        "Outbox relay of {Context} is active in this process, as {TransactionalId}"
+    )]
+    internal static partial void RelayActive(ILogger logger, string context, string transactionalId);
+
+    [LoggerMessage(401, LogLevel.Warning, "Outbox relay of {Context} failed. No record is lost; retrying in {Pause}")]
+    internal static partial void RelayFailed(ILogger logger, Exception reason, string context, TimeSpan pause);
+
+    [LoggerMessage(402, LogLevel.Warning, "Outbox relay of {Context} was replaced by another instance")]
+    internal static partial void RelayReplaced(ILogger logger, string context);
+
+    [LoggerMessage(
+        403,
+        LogLevel.Error,
+        "Outbox record {Id} of {Context} was rejected for topic {Topic}. It is retried, and the later records of its key wait: {Reason}"
+    )]
+    internal static partial void RecordRejected(ILogger logger, Guid id, string context, string topic, string reason);
+
+    [LoggerMessage(410, LogLevel.Warning, "Inbox cleanup of {Context} failed; retrying in {Pause}")]
+    internal static partial void CleanupFailed(ILogger logger, Exception reason, string context, TimeSpan pause);
+}

@@ -1,0 +1,14 @@
+namespace RaftLog.Client.EntityFrameworkCore;
+
+/// <summary>The options of an inbox.</summary>
+public sealed class InboxOptions
+{
+    /// <summary>
+    /// The time for which a handled record is recognized as a repeat. Keep it above the retention of the topics.
+    /// Defaults to 14 days.
+    /// </summary>
+    public TimeSpan Retention { get; set; } = TimeSpan.FromDays(14);
+
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    internal void Check() => ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(Retention, TimeSpan.Zero);
+}

@@ -1,0 +1,32 @@
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RaftLog.Client.EntityFrameworkCore;
+
+/// <summary>Adds this package's interceptors to a context's options, and finds them there.</summary>
+internal static class Interceptors
+{
+    /// <summary>
+    /// May be repeated, as after a test has replaced the options. A context gets the interceptor once.
+    /// </summary>
+    internal static void Add<TContext, TInterceptor>(
+        IServiceCollection services,
+        Func<IServiceProvider, TInterceptor> get
+    )
+        where TContext : DbContext
+        where TInterceptor : IInterceptor =>
+        services.ConfigureDbContext<TContext>(
+            (provider, options) =>
+            {
+                if (Find<TInterceptor>(options.Options) is null)
+                    options.AddInterceptors(get(provider));
+            }
+        );
+
+    internal static TInterceptor? Find<TInterceptor>(DbContext context) =>
+        Find<TInterceptor>(context.GetService<IDbContextOptions>());
+
+    private static TInterceptor? Find<TInterceptor>(IDbContextOptions options) =>
+        (options.FindExtension<CoreOptionsExtension>()?.Interceptors ?? []).OfType<TInterceptor>().FirstOrDefault();
+}

@@ -1,0 +1,134 @@
+using RaftLog.Client.Consuming;
+using RaftLog.Client.Hosting.ExactlyOnce;
+
+namespace RaftLog.Client.EntityFrameworkCore.Outbox;
+
+/// <summary>
+/// Competes for the lease, and runs a <see cref="RelayTerm"/> while it has it. Any failure ends the term.
+/// </summary>
+/// <param name="database">The outbox's database.</param>
+/// <param name="client">The cluster.</param>
+/// <param name="options">The outbox's options.</param>
+/// <param name="commits">Signals the commits of this process.</param>
+internal sealed class Relay(Database database, RaftLogClient client, OutboxOptions options, AsyncSignal commits)
+{
+    /// <summary>The time for the last records at shutdown. The next relay publishes the rest.</summary>
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// A batch that is cancelled can be published twice, so a shutdown waits longer for a running one.
+    /// </summary>
+    private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan PollIntervalMin = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly TransactionSizer _sizer = new(OutboxSender.TransactionTimeout);
+    private Backoff? _backoff;
+    private long _stepStartedAt;
+
+    private TimeProvider Time => client.Options.TimeProvider;
+
+    /// <summary>Runs until cancelled. Does not throw.</summary>
+    internal async Task RunAsync(CancellationToken stopping)
+    {
+        var machine = Environment.MachineName[
+            ..Math.Min(Environment.MachineName.Length, RelayLease.OwnerLengthMax / 2)
+        ];
+        var lease = new RelayLease($"{machine}/{Environment.ProcessId}/{Guid.NewGuid():N}", options.LeaseTimeout, Time);
+        using var abort = new CancellationTokenSource(Timeout.InfiniteTimeSpan, Time);
+        using var registration = stopping.Register(() => abort.CancelAfter(AbortTimeout));
+        do
+        {
+            var pause = options.LeaseTimeout / 10;
+            _stepStartedAt = Time.GetTimestamp();
+            try
+            {
+                await database
+                    .UseAsync(context => TryLeadAsync(context, lease, stopping, abort.Token))
+                    .ConfigureAwait(false);
+            }
+            catch (LeaseLostException)
+            {
+                DatabaseLog.RelayReplaced(database.Log, database.Name);
+            }
+            catch (Exception e)
+            {
+                // Error boundary: the next term starts from the table.
+                if (stopping.IsCancellationRequested)
+                    return;
+                _sizer.OnFailed();
+
+                // Other instances may reach the cluster, and get their turn after a slow failure or several quick ones.
+                var longest = options.LeaseTimeout / 2;
+                pause =
+                    Time.GetElapsedTime(_stepStartedAt) > longest
+                        ? longest
+                        : (_backoff ??= new(client.Options.RetryBackoff, longest)).Next();
+                DatabaseLog.RelayFailed(database.Log, e, database.Name, pause);
+            }
+
+            await Task.Delay(pause, Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        } while (!stopping.IsCancellationRequested);
+    }
+
+    private async Task TryLeadAsync(
+        DbContext context,
+        RelayLease lease,
+        CancellationToken stopping,
+        CancellationToken ct
+    )
+    {
+        var (connectionString, checkedAt) = (context.Database.GetConnectionString(), Time.GetTimestamp());
+        if (!await lease.TryAcquireAsync(context, ct).ConfigureAwait(false))
+            return;
+        var sender = new OutboxSender(
+            client,
+            $"{options.TransactionalIdPrefix}{lease.Outbox:N}",
+            options.Compression,
+            _sizer
+        );
+        try
+        {
+            var term = new RelayTerm(context, lease, sender, database, options, Time);
+            await term.BeginAsync(ct).ConfigureAwait(false);
+            Backoff? idle = null;
+            long? drainsSince = null;
+            while (drainsSince is not { } since || Time.GetElapsedTime(since) < DrainTimeout)
+            {
+                var (commit, isLast) = (commits.Next, stopping.IsCancellationRequested);
+                _stepStartedAt = Time.GetTimestamp();
+                drainsSince ??= isLast ? _stepStartedAt : null;
+                var hasWorked = await term.StepAsync(ct).ConfigureAwait(false);
+                _backoff = null;
+                if (hasWorked)
+                {
+                    idle = null;
+                    continue;
+                }
+
+                if (isLast)
+                    return;
+
+                // The relay follows the application to another database, once this one is drained.
+                if (Time.GetElapsedTime(checkedAt) > options.LeaseTimeout)
+                {
+                    if (await database.ReadConnectionStringAsync().ConfigureAwait(false) != connectionString)
+                        return;
+                    checkedAt = Time.GetTimestamp();
+                }
+
+                var wait = WaitAsync(commit, (idle ??= new(PollIntervalMin, options.PollInterval)).Next(), stopping);
+                await lease.KeepDuringAsync(context, wait, ct).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            using var limit = new CancellationTokenSource(ReleaseTimeout, Time);
+            await lease.ReleaseAsync(context, limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await sender.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task WaitAsync(Task commit, TimeSpan limit, CancellationToken stopping) =>
+        await commit.WaitAsync(limit, Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+}

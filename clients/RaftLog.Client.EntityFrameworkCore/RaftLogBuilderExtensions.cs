@@ -1,0 +1,176 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using RaftLog.Client.EntityFrameworkCore.Inbox;
+using RaftLog.Client.EntityFrameworkCore.Outbox;
+using RaftLog.Client.Hosting;
+using RaftLog.Client.Hosting.ExactlyOnce;
+
+namespace RaftLog.Client.EntityFrameworkCore;
+
+/// <summary>Registers an outbox and an inbox for a <see cref="DbContext"/> that is itself registered.</summary>
+[SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads differ in their type parameters.")]
+public static class RaftLogBuilderExtensions
+{
+    /// <summary>
+    /// Enables <see cref="RaftLogDbContextExtensions.AddRecordAsync"/> for a context, and runs the relay that publishes
+    /// its records to this cluster.
+    /// </summary>
+    /// <param name="builder">The cluster.</param>
+    /// <param name="configure">Configures the outbox. Startup fails if an option is invalid.</param>
+    /// <typeparam name="TContext">A context whose model calls <c>AddOutboxTables</c>.</typeparam>
+    /// <exception cref="InvalidOperationException">The context has an outbox for another cluster.</exception>
+    public static RaftLogBuilder AddOutbox<TContext>(
+        this RaftLogBuilder builder,
+        Action<OutboxOptions>? configure = null
+    )
+        where TContext : DbContext
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        var (services, key) = (builder.Services, typeof(TContext));
+        var cluster = services
+            .Select(static each => each.ServiceKey)
+            .OfType<OutboxCluster>()
+            .FirstOrDefault(each => each.Context == key);
+        if (cluster is not null && cluster.Name != builder.Name)
+            throw new InvalidOperationException(
+                $"AddOutbox<{key.Name}> is called for two clusters. A context has one outbox."
+            );
+        Configure<TContext, OutboxOptions>(services, configure);
+        var writerKey = new OutboxCluster(key, builder.Name);
+        Interceptors.Add<TContext, OutboxWriter>(services, provider =>
+            provider.GetRequiredKeyedService<OutboxWriter>(writerKey)
+        );
+        if (cluster is not null)
+            return builder;
+        services.AddKeyedSingleton(writerKey, (root, _) =>
+            new OutboxWriter(new OutputSerializer(root, builder.Name, isBlocking: false), TimeOf(builder, root))
+        );
+        services.AddKeyedSingleton(key, (root, _) =>
+            new OutboxMonitor(
+                Database.Of<TContext>(root),
+                OptionsOf<TContext, OutboxOptions>(root),
+                TimeOf(builder, root)
+            )
+        );
+        services.AddSingleton<IHostedService>(root =>
+        {
+            var (database, options) = (Database.Of<TContext>(root), OptionsOf<TContext, OutboxOptions>(root));
+            var commits = root.GetRequiredKeyedService<OutboxWriter>(writerKey).Commits;
+            var relay = new Relay(database, builder.Get<RaftLogClient>(root), options, commits);
+            return new DatabaseService<OutboxWriter>(database, OutboxTable.Name, options.Check)
+            {
+                Registration = $"AddOutbox<{key.Name}>",
+                ModelCall = nameof(RaftLogModelBuilderExtensions.AddOutboxTables),
+                Loops =
+                [
+                    root.GetRequiredKeyedService<OutboxMonitor>(key).RunAsync,
+                    stopping => options.RunsRelay ? relay.RunAsync(stopping) : Task.CompletedTask,
+                ],
+            };
+        });
+        return builder;
+    }
+
+    /// <summary>
+    /// Adds the health check <c>raftlog-outbox-CONTEXT</c>. It is degraded while a record is rejected, or has waited
+    /// for
+    /// <see cref="OutboxOptions.DegradedAfter"/>. It fails if the outbox cannot be read.
+    /// </summary>
+    /// <param name="builder">The cluster.</param>
+    /// <param name="tags">Tags for filtering health checks.</param>
+    /// <typeparam name="TContext">A context for which <see cref="AddOutbox"/> is called.</typeparam>
+    public static RaftLogBuilder AddOutboxHealthCheck<TContext>(this RaftLogBuilder builder, params string[] tags)
+        where TContext : DbContext
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        var name = typeof(TContext).Name;
+        builder
+            .Services.AddHealthChecks()
+            .Add(
+                new HealthCheckRegistration(
+                    $"raftlog-outbox-{name}",
+                    provider =>
+                        provider.GetKeyedService<OutboxMonitor>(typeof(TContext))
+                        ?? throw new InvalidOperationException($"The health check needs AddOutbox<{name}>."),
+                    failureStatus: null,
+                    tags
+                )
+            );
+        return builder;
+    }
+
+    /// <summary>
+    /// Runs each attempt of every handler of this cluster in a transaction of the scope's context, and skips the
+    /// records that the handler's group has committed before. It runs inside all middleware.
+    /// </summary>
+    /// <param name="builder">The cluster.</param>
+    /// <param name="configure">Configures the context's inbox. Startup fails if an option is invalid.</param>
+    /// <typeparam name="TContext">A context whose model calls <c>AddInboxTable</c>.</typeparam>
+    public static RaftLogBuilder AddInbox<TContext>(this RaftLogBuilder builder, Action<InboxOptions>? configure = null)
+        where TContext : DbContext => AddInbox<TContext>(builder, handler: null, configure);
+
+    /// <summary>
+    /// Like <see cref="AddInbox{TContext}(RaftLogBuilder, Action{InboxOptions})"/>, for one handler only. It replaces
+    /// the cluster's inbox for that handler.
+    /// </summary>
+    /// <param name="builder">The cluster.</param>
+    /// <param name="configure">Configures the context's inbox, for all its handlers.</param>
+    /// <typeparam name="TContext">A context whose model calls <c>AddInboxTable</c>.</typeparam>
+    /// <typeparam name="THandler">The handler.</typeparam>
+    public static RaftLogBuilder AddInbox<TContext, THandler>(
+        this RaftLogBuilder builder,
+        Action<InboxOptions>? configure = null
+    )
+        where TContext : DbContext
+        where THandler : class => AddInbox<TContext>(builder, typeof(THandler), configure);
+
+    private static RaftLogBuilder AddInbox<TContext>(
+        RaftLogBuilder builder,
+        Type? handler,
+        Action<InboxOptions>? configure
+    )
+        where TContext : DbContext
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        var (services, name) = (builder.Services, typeof(TContext).Name);
+        Configure<TContext, InboxOptions>(services, configure);
+        Interceptors.Add<TContext, ReconnectGuard>(services, static _ => ReconnectGuard.Instance);
+        if (!services.Any(static each => each.ServiceType == typeof(InboxMiddleware<TContext>)))
+        {
+            services.AddSingleton<IHostedService>(root =>
+            {
+                var (database, options) = (Database.Of<TContext>(root), OptionsOf<TContext, InboxOptions>(root));
+                return new DatabaseService<ReconnectGuard>(database, InboxTable.Name, options.Check)
+                {
+                    CheckServicesAsync = () => ContextLifetime.CheckAsync<TContext>(services, root),
+                    Registration = $"AddInbox<{name}>",
+                    ModelCall = nameof(RaftLogModelBuilderExtensions.AddInboxTable),
+                    Loops = [new InboxCleaner(database, options, TimeOf(builder, root)).RunAsync],
+                };
+            });
+        }
+
+        services.TryAddScoped(scope => new InboxMiddleware<TContext>(
+            scope.GetRequiredService<TContext>(),
+            TimeOf(builder, scope)
+        ));
+        return builder.Register<InboxMiddleware<TContext>>(handler, inbox: name);
+    }
+
+    private static void Configure<TContext, TOptions>(IServiceCollection services, Action<TOptions>? configure)
+        where TOptions : class =>
+        services.AddOptions<TOptions>(typeof(TContext).FullName).Configure(options => configure?.Invoke(options));
+
+    private static TOptions OptionsOf<TContext, TOptions>(IServiceProvider provider) =>
+        provider.GetRequiredService<IOptionsMonitor<TOptions>>().Get(typeof(TContext).FullName);
+
+    private static TimeProvider TimeOf(RaftLogBuilder builder, IServiceProvider provider) =>
+        provider.GetRequiredService<IOptionsMonitor<RaftLogClientOptions>>().Get(builder.Name).TimeProvider;
+
+    /// <summary>The key of a context's writer, which also names the cluster.</summary>
+    private sealed record OutboxCluster(Type Context, string Name);
+}

@@ -1,0 +1,17 @@
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace RaftLog.Client.EntityFrameworkCore;
+
+/// <summary>
+/// An execution strategy that never retries, and that suspends the context's own strategy. That strategy would reject
+/// an explicit transaction, or repeat work with the tracked entities of the failed attempt. The callers retry with a
+/// new context instead.
+/// </summary>
+internal sealed class SingleAttempt(DbContext context) : ExecutionStrategy(context, maxRetryCount: 0, TimeSpan.Zero)
+{
+    public override bool RetriesOnFailure => false;
+
+    internal static Task RunAsync(DbContext context, Func<Task> work) => new SingleAttempt(context).ExecuteAsync(work);
+
+    protected override bool ShouldRetryOn(Exception exception) => false;
+}

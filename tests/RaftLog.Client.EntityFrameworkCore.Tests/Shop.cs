@@ -1,0 +1,20 @@
+namespace RaftLog.Client.EntityFrameworkCore.Tests;
+
+internal sealed class Shop(DbContextOptions<Shop> options) : DbContext(options)
+{
+    internal DbSet<Effect> Effects => Set<Effect>();
+
+    protected override void OnModelCreating(ModelBuilder modelBuilder)
+    {
+        modelBuilder.Entity<Effect>();
+        modelBuilder.AddOutboxTables().AddInboxTable();
+    }
+}
+
+/// <summary>A row that shows one execution of a handler.</summary>
+internal sealed class Effect
+{
+    public int Id { get; set; }
+
+    public required string Text { get; set; }
+}
