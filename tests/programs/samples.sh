@@ -19,6 +19,11 @@ billed one coffee
 billed two teas
 not billed after 3 attempts: a unicorn. Unicorns have no price.
 END
+TMPDIR=$work shows "outbox" dotnet "$(sample outbox Outbox)" "$servers" <<'END'
+rolled back a unicorn
+billed one coffee for ada
+billed two teas for ada
+END
 shows "queue" dotnet "$(sample queue Queue)" "$servers" <<'END'
 sent welcome to ada@example.com
 dead letter after 3 attempts: reminder
