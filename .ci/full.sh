@@ -42,6 +42,7 @@ part_clients() {
   chaos "disposing .NET clients while brokers die" disposals --rounds 1000 --seed "$seed" --slack 3
   run "snippets of the manual" tests/programs/isolated "$snippets" run
   run "samples" bash tests/programs/samples.sh "$broker"
+  tools=postgres run "the outbox and the inbox with PostgreSQL" bash tests/programs/outbox.sh "$broker" "$cli"
   run "Wolverine outbox" bash tests/programs/wolverine.sh "$broker"
   run "packages for .NET 8" bash tests/programs/net8.sh
 }
@@ -57,6 +58,7 @@ part_interop() {
   run "Kafka Streams, exactly once" bash tests/interop/streams.sh "$broker"
   run "raftlog against Apache Kafka" bash tests/interop/command-kafka.sh "$cli"
   run "moving from Apache Kafka" bash tests/interop/moving.sh "$broker" "$cli"
+  run "moving from an open Apache Kafka" bash tests/interop/moving-open-cluster.sh "$broker" "$cli"
   NODE_PATH=$PWD/tests/interop/kafkajs/node_modules chaos "other clients while leaders die" clients
   chaos "consumer groups of every client" groups --plan short --seed "$seed" --slack 2
   run "console in a browser" bash tests/console/run.sh "$broker"
