@@ -46,6 +46,23 @@ public class InboxSetupTests
         Assert.Equal("tea", Assert.Single(await scene.ReadRecordsAsync("failed", 1)).Value);
     }
 
+    [Fact]
+    public async Task The_servers_statement_timeout_uses_up_no_attempt()
+    {
+        await using var scene = await Scene.StartAsync();
+        await scene.Broker.CreateTopicAsync("failed", cancellationToken: Ct);
+        var calls = 0;
+
+        await StartAsync(
+            scene,
+            static b => b.AddInbox<Shop>(),
+            () => ++calls == 1 ? new StatementCancelledException() : null,
+            static o => (o.AttemptsMax, o.DeadLetterTopic) = (1, "failed")
+        );
+
+        Assert.Equal(["tea"], await scene.EffectsUntilAsync("tea"));
+    }
+
     [Theory]
     [InlineData("two inboxes", "Records has inboxes in Shop and Other")]
     [InlineData("transient", "AddInbox<Shop>: Shop must be a scoped service")]
@@ -115,6 +132,11 @@ public class InboxSetupTests
                 await next(ct);
             }
         }
+    }
+
+    private sealed class StatementCancelledException() : DbException("The server has cancelled the statement.")
+    {
+        public override string SqlState => "57014";
     }
 
     private sealed class StatementTimeoutException() : DbException("The statement has timed out.")
