@@ -111,7 +111,7 @@ public class LogBenchmarks
 
     private sealed class NoScheduler : IFlushScheduler
     {
-        public FsyncScheduler? FsyncScheduler => null;
+        public long FlushBytesMax => IFlushScheduler.FlushBytesLimit;
 
         public void Schedule(IFlushable flushable)
         {

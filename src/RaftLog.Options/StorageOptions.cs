@@ -16,8 +16,8 @@ public sealed class StorageOptions
     public TimeSpan SlowDiskThreshold { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Whether fsync scheduling favors low-traffic partitions over partitions with a backlog, at the cost of the
-    /// backlogged partitions' throughput.
+    /// Whether the broker keeps the disk's queue short, so that small writes do not wait behind the backlogs of busy
+    /// partitions. It costs some peak throughput.
     /// </summary>
     public bool FairSyncs { get; set; } = true;
 

@@ -35,7 +35,7 @@ internal static class StorageKeys
                 "fairSyncs",
                 o => o.FairSyncs,
                 (o, v) => o.FairSyncs = v,
-                "Fair fsync scheduling: partitions with a backlog yield to those that write little. While both are written, that can cost the former more than half of their throughput: switch it off where throughput counts and latency does not."
+                "Keeps the queue of the disk short, so that small writes do not wait behind the backlogs of busy partitions. It costs about a tenth of the peak throughput, and more on a disk whose fsyncs take over 20 ms."
             ),
             Flag(
                 "directIo",

@@ -9,7 +9,7 @@ public sealed class StorageMetrics
     private readonly Histogram _fsync;
     private readonly Counter _fsyncs;
     private readonly Counter _directBytes;
-    private readonly Counter _slices;
+    private readonly Counter _delayedFlushes;
 
     internal StorageMetrics(MetricFactory factory)
     {
@@ -25,9 +25,9 @@ public sealed class StorageMetrics
             buckets
         );
         _fsyncs = factory.CreateCounter("raftlog_storage_fsyncs_total", "Completed fsyncs.");
-        _slices = factory.CreateCounter(
+        _delayedFlushes = factory.CreateCounter(
             "raftlog_storage_sliced_fsyncs_total",
-            "Fsyncs of one slice of a backlog. While this rises, storage.fairSyncs slows busy partitions in favour of low-volume ones.",
+            "Large flushes that waited for other large flushes (storage.fairSyncs). While this rises, the disk limits the busy partitions.",
             new CounterConfiguration { SuppressInitialValue = true }
         );
         _directBytes = factory.CreateCounter(
@@ -45,8 +45,8 @@ public sealed class StorageMetrics
     /// <summary>A write bypassed the page cache.</summary>
     public void WroteDirectly(long bytes) => _directBytes.Inc(bytes);
 
-    /// <summary>Fair fsync scheduling synced one slice of a backlog.</summary>
-    public void SliceSynced() => _slices.Inc();
+    /// <summary>A large flush has waited for room in the flush window.</summary>
+    public void FlushDelayed() => _delayedFlushes.Inc();
 
     /// <summary>A file was synced.</summary>
     public void Fsync(double seconds)

@@ -188,7 +188,7 @@ public sealed class ReplicaComparisonTests : IDisposable
 
     private sealed class StubFlushScheduler : IFlushScheduler
     {
-        public FsyncScheduler? FsyncScheduler => null;
+        public long FlushBytesMax => IFlushScheduler.FlushBytesLimit;
 
         public void Schedule(IFlushable flushable)
         {

@@ -11,7 +11,7 @@ public sealed class ManualFlushScheduler : IFlushScheduler
     public int Due => _due.Count;
 
     /// <inheritdoc/>
-    public FsyncScheduler? FsyncScheduler { get; init; }
+    public long FlushBytesMax { get; init; } = IFlushScheduler.FlushBytesLimit;
 
     public void Schedule(IFlushable flushable)
     {

@@ -585,7 +585,7 @@ internal sealed class Node
         var directory = _directory!;
         var workers = new NodeWorkers(_world, this, () => _network.IsHealed ? 1
             : _world.Now < SlowUntil ? 3000
-            : _swarm.FlushMaxMs) { FsyncScheduler = _swarm.SlicesFsyncs ? new(_clock!, sliceBytesMin: 64) : null };
+            : _swarm.FlushMaxMs) { FlushBytesMax = _swarm.FlushBytesMax };
         var journal = StateJournal.Open(
             directory,
             workers,

@@ -12,7 +12,7 @@ internal sealed class NodeWorkers(World world, Node node, Func<int> flushMaxMs) 
 
     private readonly HashSet<IFlushable> _due = [];
 
-    public FsyncScheduler? FsyncScheduler { get; init; }
+    public long FlushBytesMax { get; init; } = IFlushScheduler.FlushBytesLimit;
 
     public void Schedule(IFlushable flushable)
     {

@@ -2,6 +2,7 @@ using RaftLog.Simulation;
 using RaftLog.Simulator.Compaction;
 using RaftLog.Simulator.FullDisks;
 using RaftLog.Simulator.Tiering;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Simulator;
 
@@ -20,8 +21,8 @@ internal sealed class Swarm
     /// <summary>Two thirds of the seeds starting here use a write-ahead log.</summary>
     internal const ulong FirstWalSeed = 10_000_000;
 
-    /// <summary>Starting here, one seed in five uses fair fsync scheduling.</summary>
-    internal const ulong FirstSlicedSeed = 100_000_000;
+    /// <summary>Starting here, one seed in five ends each flush after one write.</summary>
+    internal const ulong FirstLimitedFlushSeed = 100_000_000;
 
     /// <summary>Seeds from here up to the tiered seeds also have hung disks and transient read errors.</summary>
     internal const ulong FirstFlakyDiskSeed = 5_000_000_000_000_000;
@@ -56,7 +57,7 @@ internal sealed class Swarm
         HasFlakyDisks = seed is >= FirstFlakyDiskSeed and < FirstTieredSeed;
         LosesLogsOfPairs = IsWide && seed % 8 < 4;
         WalBytes = seed >= FirstWalSeed && seed % 3 != 2 ? 1024 << random.Next(7) : 0;
-        SlicesFsyncs = seed >= FirstSlicedSeed && seed % 5 == 2;
+        FlushBytesMax = seed >= FirstLimitedFlushSeed && seed % 5 == 2 ? 64 : IFlushScheduler.FlushBytesLimit;
         Scrubs = seed >= FirstWalSeed && seed % 5 == 4;
         Groups = 1 + random.Next(3);
         InitialVoters = random.Chance(0.7) ? Nodes : 1 + random.Next(Nodes);
@@ -167,8 +168,8 @@ internal sealed class Swarm
     /// <summary>The capacity of each node's write-ahead log; 0 for none.</summary>
     internal int WalBytes { get; }
 
-    /// <summary>True if writes are fsynced in slices that are smaller than an entry (ADR 0023).</summary>
-    internal bool SlicesFsyncs { get; }
+    /// <summary>The bytes after which a flush ends, and leaves later operations queued (ADR 0023).</summary>
+    internal long FlushBytesMax { get; }
 
     /// <summary>
     /// True if bit rot strikes the WAL instead of the segments, where it would use up all spare replicas.

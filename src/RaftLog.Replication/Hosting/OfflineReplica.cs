@@ -105,7 +105,7 @@ public sealed class OfflineReplica : IDisposable
     /// <summary>Closing the log and <see cref="StateJournal.MakeDurable"/> flush on the caller's thread.</summary>
     private sealed class NoBackgroundFlushes : IFlushScheduler
     {
-        public FsyncScheduler? FsyncScheduler => null;
+        public long FlushBytesMax => IFlushScheduler.FlushBytesLimit;
 
         public void Schedule(IFlushable flushable)
         {

@@ -99,7 +99,6 @@ public sealed record PartitionSettings
             SegmentLifetimeMin = IsMirrored ? TimeSpan.FromMinutes(1) : TimeSpan.Zero,
             IndexIntervalBytes = IndexIntervalBytes,
             IsCompacted = Compaction is not null,
-            HasFsyncPriority = !IsInternal,
             SyncMode = SyncsBeforeAck ? SyncMode.Durable : SyncMode.Memory,
         };
 

@@ -107,9 +107,9 @@ internal sealed class BrokerStorage : IDisposable
         {
             flusher = new Flusher(dependencies.DiskThreads ?? limits.Threads.Flush, new FlushObserver(logger))
             {
-                FsyncScheduler =
+                Window =
                     options.Storage.FairSyncs && !options.Node.IsInMemory
-                        ? new FsyncScheduler(time, metrics.Storage.SliceSynced)
+                        ? new FlushWindow(time, metrics.Storage.FlushDelayed)
                         : null,
             };
             var journal = StateJournal.Open(directory, flusher);

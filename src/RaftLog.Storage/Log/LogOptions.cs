@@ -51,12 +51,6 @@ public sealed record LogOptions
     /// </summary>
     public long CheckpointBytes { get; init; } = 128L << 20;
 
-    /// <summary>
-    /// False if this log's fsyncs never get priority over backlogs, however little the log writes
-    /// (<see cref="Node.FsyncScheduler"/>).
-    /// </summary>
-    public bool HasFsyncPriority { get; init; } = true;
-
     /// <summary>Check each batch's CRC when it is read from disk for a consumer. Headers are always checked.</summary>
     public bool VerifyBatchCrcOnRead { get; init; } = true;
 }

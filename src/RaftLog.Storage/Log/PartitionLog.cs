@@ -708,7 +708,7 @@ public sealed class PartitionLog : IFlushable
     private bool FinishAndClose()
     {
         // Each call writes a bounded part of the pending data.
-        while (_writer.Flush())
+        while (_writer.Flush(IFlushScheduler.FlushBytesLimit))
             continue;
         IsClosedDurably = _writer.TryFinish();
         CloseFiles();

@@ -6,32 +6,24 @@ namespace RaftLog.Storage.Node;
 /// </summary>
 /// <remarks>
 /// Each thread runs one flush at a time. Urgent flushes go first, and background flushes are limited to a few threads.
-/// While fair scheduling is active (<see cref="FsyncScheduler"/>), logs with a backlog take turns on one thread.
+/// Large flushes wait in arrival order for room in the <see cref="Window"/>, and small flushes overtake them.
 /// Each flushable is queued at most once, so the number of open replicas bounds the queue. There are more threads than
 /// CPUs, because these threads are cheap and a disk serves several fsyncs in parallel.
-/// Invariant: while a thread is idle, the queues hold only background or backlog flushes that have reached their thread
+/// Invariant: while a thread is idle, the queues hold only background or large flushes that have reached their
 /// limit, and a busy thread will pick those up. New work is therefore handed directly to the most recently idle thread,
 /// outside the lock, so that the woken thread does not contend for the lock.
 /// </remarks>
 public sealed class Flusher : IFlushScheduler, IDisposable
 {
-    /// <summary>
-    /// The longest time that a log with a backlog waits for the flush of another such log. A flush that takes longer is
-    /// doing other work, such as deleting a large file.
-    /// </summary>
-    internal static readonly TimeSpan BacklogTimeout = TimeSpan.FromMilliseconds(100);
-
     private readonly Lock _gate = new();
     private readonly Queue<IFlushable> _urgent = new();
     private readonly Queue<IFlushable> _ordinary = new();
-    private readonly Queue<IFlushable> _backlogged = new();
+    private readonly Queue<IFlushable> _large = new();
     private readonly Queue<IFlushable> _background = new();
     private readonly Dictionary<IFlushable, FlushState> _states = new(ReferenceEqualityComparer.Instance);
     private readonly WorkerThread<IFlushable>[] _workers;
     private readonly Stack<WorkerThread<IFlushable>> _idle = new();
     private readonly IFlushObserver? _observer;
-    private IFlushable? _runningBacklogged;
-    private TimeSpan _backloggedStartedAt;
     private int _inBackground;
     private bool _stopping;
 
@@ -63,12 +55,15 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         get
         {
             lock (_gate)
-                return _urgent.Count + _ordinary.Count + _backlogged.Count + _background.Count;
+                return _urgent.Count + _ordinary.Count + _large.Count + _background.Count;
         }
     }
 
+    /// <summary>Limits the large flushes in progress; null for no limit.</summary>
+    public FlushWindow? Window { get; init; }
+
     /// <inheritdoc/>
-    public FsyncScheduler? FsyncScheduler { get; init; }
+    public long FlushBytesMax => Window?.FlushBytesMax ?? IFlushScheduler.FlushBytesLimit;
 
     /// <inheritdoc/>
     /// <remarks>After <see cref="Dispose"/> this does nothing, because no thread is waiting for a flush.</remarks>
@@ -124,8 +119,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
             {
                 if (flushable.Priority == FlushPriority.Background)
                     _inBackground--;
-                if (flushable == _runningBacklogged)
-                    _runningBacklogged = null;
+                Window?.Leave(flushable);
 
                 // A requeued flushable needs no wake-up, because this thread takes the next flushable immediately.
                 _states.Remove(flushable, out var state);
@@ -162,8 +156,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         {
             if (BeginNext() is { } flushable)
             {
-                // In the rare case that backlogs have stopped being written in slices, the queued logs with a backlog
-                // may now be flushed in parallel.
+                // One large flush may have left room for several.
                 WakeIdle();
                 return flushable;
             }
@@ -214,29 +207,25 @@ public sealed class Flusher : IFlushScheduler, IDisposable
 
     private IFlushable? NextOrdinary()
     {
-        if (FsyncScheduler is null)
-            return _ordinary.TryDequeue(out var any) ? any : null;
-        if (_ordinary.Count + _backlogged.Count == 0)
-            return null;
-        var sliceBytes = FsyncScheduler.SliceBytes;
-        while (true)
+        if (Window is { HasRoom: true } && _large.TryDequeue(out var next))
         {
-            if (
-                _backlogged.Count > 0
-                && (_runningBacklogged is null || FsyncScheduler.Now - _backloggedStartedAt >= BacklogTimeout)
-            )
-            {
-                _backloggedStartedAt = FsyncScheduler.Now;
-                return _runningBacklogged = _backlogged.Dequeue();
-            }
-
-            if (!_ordinary.TryDequeue(out var next))
-                break;
-            if (next.BacklogBytes < sliceBytes)
-                return next;
-            _backlogged.Enqueue(next);
+            Window.Enter(next, hasWaited: true);
+            return next;
         }
 
-        return sliceBytes == long.MaxValue && _backlogged.TryDequeue(out var released) ? released : null;
+        while (_ordinary.TryDequeue(out next))
+        {
+            if (Window is null || next.BacklogBytes < FlushWindow.LargeBytesMin)
+                return next;
+            if (Window.HasRoom)
+            {
+                Window.Enter(next, hasWaited: false);
+                return next;
+            }
+
+            _large.Enqueue(next);
+        }
+
+        return null;
     }
 }

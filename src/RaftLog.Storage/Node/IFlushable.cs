@@ -7,8 +7,8 @@ public interface IFlushable
     FlushPriority Priority { get; }
 
     /// <summary>
-    /// The approximate bytes waiting to be written and synced. Read under the scheduler's lock, so it must not take a
-    /// lock.
+    /// The approximate bytes for which the next flush needs room in the <see cref="FlushWindow"/>. Read under the
+    /// scheduler's lock, so it must not take a lock.
     /// </summary>
     long BacklogBytes { get; }
 

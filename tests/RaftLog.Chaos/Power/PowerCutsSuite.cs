@@ -19,9 +19,8 @@ internal sealed class PowerCutsSuite(IReadOnlyList<string> broker, int cuts, int
     private const string CorruptionEvent = "\"ReplicaDamaged";
 
     /// <summary>
-    /// The only topic that is written before each cut, in rotation; null for all topics. Fair fsync scheduling suspends
-    /// direct I/O on segments while small appends arrive. An fsync of any file flushes the device's write cache, which
-    /// hides a missing fsync of the WAL.
+    /// The only topic that is written before each cut, in rotation; null for all topics. An fsync of any file flushes
+    /// the device's write cache, which hides a missing fsync of a segment or of the WAL.
     /// </summary>
     private static readonly string?[] OnlyTopics = [null, MixedLoad.Bulk, MixedLoad.Single, null, null];
 

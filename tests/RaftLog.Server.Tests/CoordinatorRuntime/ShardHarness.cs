@@ -141,7 +141,7 @@ internal sealed class ShardHarness : IDisposable
     {
         private readonly List<IFlushable> _due = [];
 
-        public FsyncScheduler? FsyncScheduler => null;
+        public long FlushBytesMax => IFlushScheduler.FlushBytesLimit;
 
         public void Schedule(IFlushable flushable)
         {

@@ -67,34 +67,27 @@ public sealed class FlusherTests
     }
 
     [Fact]
-    public void Backlogs_take_turns_while_low_volume_logs_need_threads()
+    public void Large_flushes_wait_in_order_for_the_window_and_small_flushes_overtake_them()
     {
-        var time = new FakeTimeProvider();
-        var turns = new FsyncScheduler(time);
-        turns.BeginLowVolumeSync();
-        turns.EndLowVolumeSync(turns.Now);
-        using var flusher = new Flusher(threads: 4) { FsyncScheduler = turns };
-        static Gated Backlog() => new() { BacklogBytes = 1 << 20 };
-        using Gated first = Backlog(),
+        var delayed = 0;
+        using var flusher = new Flusher(threads: 4) { Window = new(new FakeTimeProvider(), () => delayed++) };
+        static Gated Backlog() => new() { BacklogBytes = 100 << 20 };
+        using Gated hung = Backlog(),
             second = Backlog(),
             third = Backlog(),
             fourth = Backlog(),
-            modest = new();
+            small = new() { BacklogBytes = FlushWindow.LargeBytesMin - 1 };
 
-        foreach (var flushable in (Gated[])[first, second, third, fourth, modest])
+        foreach (var flushable in (Gated[])[hung, second, third, fourth, small])
             flusher.Schedule(flushable);
-        Assert.True(first.Entered.WaitOne(WaitTimeout) && modest.Entered.WaitOne(WaitTimeout));
-        Assert.Equal(3, flusher.Waiting);
-
-        // A hung flush loses its turn.
-        time.Advance(Flusher.BacklogTimeout);
-        modest.Release.Set();
-        Assert.True(second.Entered.WaitOne(WaitTimeout));
+        Assert.All([hung, second, small], static flush => Assert.True(flush.Entered.WaitOne(WaitTimeout)));
         Assert.Equal(2, flusher.Waiting);
 
-        time.Advance(FsyncScheduler.LowVolumeWindow);
-        first.Release.Set();
-        Assert.True(third.Entered.WaitOne(WaitTimeout) && fourth.Entered.WaitOne(WaitTimeout));
+        second.Release.Set();
+        Assert.True(third.Entered.WaitOne(WaitTimeout));
+        third.Release.Set();
+        Assert.True(fourth.Entered.WaitOne(WaitTimeout));
+        Assert.Equal(2, delayed);
     }
 
     [Fact]

@@ -104,7 +104,7 @@ internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler schedule
                 return;
         }
 
-        if (_logs.Count == 0 || !TryCommit(frame))
+        if (_logs.Count == 0 || !wal.TryCommit(frame, _segments))
             return;
         foreach (var log in _logs)
             log.CompleteWrite();
@@ -150,16 +150,6 @@ internal sealed class GroupCommitter(WriteAheadLog wal, IFlushScheduler schedule
         }
 
         CollectionsMarshal.SetCount(_logs, _segments.Count);
-    }
-
-    private bool TryCommit(WalFrame frame)
-    {
-        var priority = _logs.Exists(static log => log.IsLowVolume) ? scheduler.FsyncScheduler : null;
-        var began = priority?.Now ?? default;
-        priority?.BeginLowVolumeSync();
-        var isCommitted = wal.TryCommit(frame, _segments);
-        priority?.EndLowVolumeSync(began);
-        return isCommitted;
     }
 
     [SuppressMessage("Reliability", "CA1001", Justification = "The encoder only holds arrays, which it reuses.")]

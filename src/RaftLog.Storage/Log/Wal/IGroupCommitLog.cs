@@ -8,9 +8,6 @@ internal interface IGroupCommitLog
     /// <summary>The pending bytes, if the next operation is an append that the WAL could commit.</summary>
     long? CandidateBytes { get; }
 
-    /// <summary>True if the log's fsyncs go before those of logs with a backlog (ADR 0023).</summary>
-    bool IsLowVolume { get; }
-
     /// <summary>
     /// Takes the flush lock, without waiting for another thread. On true, the same thread must later call
     /// <see cref="LeaveGroupCommit"/> or <see cref="AbandonGroupCommit"/>.

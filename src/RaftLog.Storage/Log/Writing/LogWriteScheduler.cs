@@ -25,8 +25,6 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, IoLock
 
     public long? CandidateBytes => writer.WalCandidateBytes;
 
-    public bool IsLowVolume => writer.IsLowVolume;
-
     private Func<bool> SyncForCheckpoint => field ??= TrySyncSegment;
 
     /// <summary>See <see cref="PartitionLog.WriteAppended"/>.</summary>
@@ -55,7 +53,7 @@ internal sealed class LogWriteScheduler(IFlushable log, LogWriter writer, IoLock
         bool more;
         Interlocked.Increment(ref _flushes);
         using (flushGate.EnterScope())
-            more = writer.Flush();
+            more = writer.Flush(services.Scheduler.FlushBytesMax);
         more |= EndFlush();
         ScheduleBackgroundSync();
         services.TailBudget.EvictOldest();

@@ -11,9 +11,6 @@ namespace RaftLog.Storage.Log.Writing;
 /// </content>
 internal sealed partial class LogWriter
 {
-    /// <summary>See <see cref="LogFsyncPacer.IsLowVolume"/>.</summary>
-    public bool IsLowVolume => store.Pacer.IsLowVolume;
-
     /// <summary>True if there is something to write or to sync. Thread-safe.</summary>
     public bool HasWork
     {

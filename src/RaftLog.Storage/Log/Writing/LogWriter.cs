@@ -20,8 +20,6 @@ internal sealed partial class LogWriter(
     WriteAheadLog? wal
 )
 {
-    private const long FlushBytesMax = 8 << 20;
-
     private ILogObserver? _observer;
     private long _bytesSinceCheckpoint;
     private bool _isDiskFull;
@@ -35,8 +33,12 @@ internal sealed partial class LogWriter(
     /// <summary>Bytes written and not yet synced.</summary>
     public long UnsyncedBytes => Volatile.Read(ref _unsyncedBytes);
 
-    /// <summary>As <see cref="IFlushable.BacklogBytes"/>.</summary>
-    public long BacklogBytes => store.Pacer.IsHighVolume ? state.Queue.PendingBytes : 0;
+    /// <summary>
+    /// As <see cref="IFlushable.BacklogBytes"/>. A flush that deletes a segment needs no room, because it would hold
+    /// the room for as long as the deletion takes.
+    /// </summary>
+    public long BacklogBytes =>
+        options.Current.SyncMode == SyncMode.Durable && state.TrimTarget is null ? state.Queue.PendingBytes : 0;
 
     /// <summary>
     /// The last index written to the file system. Exact only while no operation is queued or in progress.
@@ -72,13 +74,14 @@ internal sealed partial class LogWriter(
     /// <summary>
     /// Runs pending operations. Returns true if work remains. Never throws: failures go to the observer.
     /// </summary>
-    public bool Flush()
+    /// <param name="bytesMax">See <see cref="IFlushScheduler.FlushBytesMax"/>.</param>
+    public bool Flush(long bytesMax)
     {
         if (state.Failure is not null || state.IsClosed)
             return false;
         try
         {
-            return FlushOrThrow();
+            return FlushOrThrow(bytesMax);
         }
         catch (DiskException full) when (full.Failure is DiskFailure.Full or DiskFailure.Resources)
         {
@@ -161,7 +164,7 @@ internal sealed partial class LogWriter(
         }
     }
 
-    private bool FlushOrThrow()
+    private bool FlushOrThrow(long bytesMax)
     {
         store.FinishSwap();
         if (_isTruncationPending)
@@ -171,9 +174,13 @@ internal sealed partial class LogWriter(
         }
 
         var written = 0L;
-        var bytesMax = store.Pacer.IsSliced ? FsyncScheduler.SliceBytesMin : FlushBytesMax;
         while (written < bytesMax && TakeOperation() is { } operation)
-            written += Execute(operation);
+        {
+            if (operation is AppendOperation append)
+                written += Write(append, bytesMax - written);
+            else
+                Execute(operation);
+        }
 
         // Memory mode acknowledges right after the write. The fsync only limits the data that a power failure can lose.
         if (options.Current.SyncMode == SyncMode.Memory && !_mustSyncBeforeAck)
@@ -202,19 +209,14 @@ internal sealed partial class LogWriter(
             return state.HoldsWrites ? null : state.Queue.Take();
     }
 
-    private long Execute(LogOperation operation)
+    private void Execute(LogOperation operation)
     {
-        if (operation is not AppendOperation)
-            WaitForSync();
+        WaitForSync();
         if (operation is TruncateOperation or ResetOperation)
             LeaveWal();
 
-        var bytes = 0L;
         switch (operation)
         {
-            case AppendOperation append:
-                bytes = Write(append);
-                break;
             case TruncateOperation truncate:
                 store.Truncate(truncate);
                 MarkAllSynced();
@@ -241,12 +243,11 @@ internal sealed partial class LogWriter(
 
         lock (state.Gate)
             state.Queue.Complete();
-        return bytes;
     }
 
-    private long Write(AppendOperation append)
+    /// <summary>Writes entries until the limit is reached, and leaves the rest queued. Returns their bytes.</summary>
+    private long Write(AppendOperation append, long bytesMax)
     {
-        var bytes = append.Bytes;
         store.CreateFirstSegment();
 
         // A configuration entry is synced before it is acknowledged, even in memory mode. A replica that lost a voter
@@ -266,20 +267,16 @@ internal sealed partial class LogWriter(
         }
 
         using var encoder = new EntryEncoder();
-        while (append.Count > 0)
+        var bytes = 0L;
+        while (append.Count > 0 && bytes < bytesMax)
         {
             store.Write(append, encoder);
             SetUnsynced(_unsyncedBytes + encoder.Bytes);
-            if (!store.Pacer.IsSliceNearlyFull)
-                continue;
-
-            // Sync and acknowledge after each slice of the backlog. Acknowledging the whole backlog at once would send
-            // a burst of responses. Producers would reply with a burst of new batches, which would starve the socket
-            // thread's other clients.
-            SyncWritten();
-            ReportAckable();
+            bytes += encoder.Bytes;
         }
 
+        lock (state.Gate)
+            state.Queue.PutBack();
         return bytes;
     }
 

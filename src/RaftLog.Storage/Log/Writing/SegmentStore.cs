@@ -59,10 +59,6 @@ internal sealed partial class SegmentStore(
     /// <summary>True if some entries are durable only in the WAL.</summary>
     public bool DependsOnWal => WalSegment is { IsSynced: false };
 
-    /// <summary>Schedules this log's writes and fsyncs fairly with other logs.</summary>
-    public LogFsyncPacer Pacer =>
-        field ??= new(services.Scheduler.FsyncScheduler, options, () => SyncFile(File.File, files.LogPath(Active)));
-
     private IDisk Disk => files.Disk;
 
     private Segment Active => _created[^1];
@@ -162,7 +158,7 @@ internal sealed partial class SegmentStore(
     /// <exception cref="StorageFailedException">The fsync failed, which is always permanent.</exception>
     public void Sync()
     {
-        Pacer.Sync();
+        SyncFile(File.File, files.LogPath(Active));
         WalSegment?.IsSynced = true;
         SyncedIndex = WrittenIndex;
         RecordSynced();
@@ -170,11 +166,7 @@ internal sealed partial class SegmentStore(
 
     public WalSegment DescribeActive(Func<bool> sync) => new(files.LogPath(Active), Active.ChainSeed, sync);
 
-    public void RecordDurableInWal()
-    {
-        Pacer.RecordDurableInWal();
-        RecordSynced();
-    }
+    public void RecordDurableInWal() => RecordSynced();
 
     /// <summary>See <see cref="WriteAheadLog.Revoke"/>. The caller has fsynced the segment.</summary>
     public void RevokeWalRecords()
@@ -418,7 +410,7 @@ internal sealed partial class SegmentStore(
         try
         {
             if (isDirect)
-                Pacer.WriteDirect(File.File, encoder.Pieces, position, encoder.Bytes);
+                File.File.WriteDirect(encoder.Pieces, position);
             else
                 WriteEntries(encoder, position);
             return true;
@@ -432,10 +424,15 @@ internal sealed partial class SegmentStore(
 
     /// <summary>True if a write of this size is fsynced at once, and would then be evicted (ADR 0038).</summary>
     private bool BypassesPageCache(long bytes) =>
-        state.PageCache.Evicts(bytes) && options.Current.SyncMode == SyncMode.Durable && !Pacer.IsSliced;
+        state.PageCache.Evicts(bytes) && options.Current.SyncMode == SyncMode.Durable;
 
-    private void WriteEntries(EntryEncoder encoder, long position) =>
-        Pacer.Write(File.File, encoder.Pieces, position, encoder.Bytes);
+    private void WriteEntries(EntryEncoder encoder, long position)
+    {
+        if (encoder.Pieces is [var only])
+            File.File.Write(only.Span, position);
+        else
+            File.File.Write(encoder.Pieces, position);
+    }
 
     private void SyncFile(IDiskFile file, string path)
     {
