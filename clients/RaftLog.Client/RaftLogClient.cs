@@ -11,6 +11,9 @@ namespace RaftLog.Client;
 /// </summary>
 public sealed class RaftLogClient : IAsyncDisposable
 {
+    /// <summary>Keeps the buffers of two fetch responses of the default size limit: one in use, one arriving.</summary>
+    private const int IdleFrameBytesMax = 36 << 20;
+
     /// <summary>Creates a client from a list of bootstrap servers. Connects on first use.</summary>
     /// <param name="bootstrapServers">See <see cref="RaftLogClientOptions.BootstrapServers"/>.</param>
     /// <exception cref="ArgumentException">The list is empty or malformed.</exception>
@@ -22,7 +25,7 @@ public sealed class RaftLogClient : IAsyncDisposable
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     public RaftLogClient(RaftLogClientOptions? options = null)
     {
-        Core = new ClientCore((options ?? new RaftLogClientOptions()).Copy());
+        Core = new ClientCore((options ?? new RaftLogClientOptions()).Copy(), new PayloadPool(IdleFrameBytesMax));
         Admin = new AdminClient(Core);
     }
 

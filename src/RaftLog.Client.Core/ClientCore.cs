@@ -16,11 +16,13 @@ internal sealed class ClientCore : IAsyncDisposable
     private readonly HashSet<IAsyncDisposable> _consumers = [];
     private bool _isDisposed;
 
-    internal ClientCore(RaftLogClientOptions options)
+    /// <param name="options">The client's options.</param>
+    /// <param name="frames">The buffers of requests and responses.</param>
+    internal ClientCore(RaftLogClientOptions options, PayloadPool frames)
     {
         Options = options;
         Options.Check();
-        Services = new ConnectionServices(Options, new PayloadPool());
+        Services = new ConnectionServices(Options, frames);
         _connections = new ConnectionSet(Services);
         ProduceConnections = new ConnectionSet(Services);
         Memory = new MemoryBudget(Options.MemoryBytesMax);

@@ -14,18 +14,19 @@ namespace RaftLog.Primitives;
 /// so one live slab would keep its whole region resident.
 /// </remarks>
 /// <param name="pool">The pool that owns the payloads.</param>
-/// <param name="freeSlabBytesMax">
-/// The maximum total size of free slabs. A newly freed slab that would exceed it is dropped.
-/// </param>
+/// <param name="freeSlabBytesMax">The maximum total size of free slabs.</param>
 internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
 {
     /// <summary>The largest block, and the largest slab.</summary>
     public const int BlockBytesMax = 1 << LargestBits;
 
     private const int SmallestBits = 7;
-    private const int LargestBits = 21;
+    private const int LargestBits = 25;
     private const int BlockBytesMin = 1 << SmallestBits;
     private const int SlabBytesMin = 256 << 10;
+
+    /// <summary>A larger slab is added only for one large block.</summary>
+    private const int SharedSlabBytesMax = 2 << 20;
     private const int Granularity = 64;
     private const int ListsPerOctaveBits = 3;
     private const int Lists = (LargestBits - SmallestBits + 1) << ListsPerOctaveBits;
@@ -75,13 +76,18 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
             payload = below;
         }
 
-        if (IsWholeSlab(payload) && _freeSlabBytes + payload.Block.Bytes > freeSlabBytesMax)
+        if (IsWholeSlab(payload) && payload.Block.Bytes > freeSlabBytesMax)
             ReleaseSlab(payload);
         else
             AddToFreeList(payload);
+        if (_freeSlabBytes > freeSlabBytesMax)
+            Trim(freeSlabBytesMax);
     }
 
-    /// <summary>Drops free slabs until at most <paramref name="keptBytes"/> of them remain.</summary>
+    /// <summary>
+    /// Drops free slabs until at most <paramref name="keptBytes"/> of them remain. The smallest go first, because a
+    /// large slab can serve any size.
+    /// </summary>
     public void Trim(long keptBytes)
     {
         for (var list = ListOf(SlabBytesMin); list < Lists; list++)
@@ -138,12 +144,12 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
     /// </summary>
     private Payload AddSlab(int bytes)
     {
-        var wanted = Math.Max(SlabBytesMin, Math.Max(bytes, Math.Min(AllocatedBytes, BlockBytesMax)));
+        var wanted = Math.Max(SlabBytesMin, Math.Max(bytes, Math.Min(AllocatedBytes, SharedSlabBytesMax)));
 
         // A power of two could leave a large block's slab half empty. Round up just enough for FindFree to find the
         // slab for the same size.
         var slabBytes =
-            bytes > BlockBytesMax / 2 ? RoundUpToList(bytes) : (int)BitOperations.RoundUpToPowerOf2((ulong)wanted);
+            bytes > SharedSlabBytesMax / 2 ? RoundUpToList(bytes) : (int)BitOperations.RoundUpToPowerOf2((ulong)wanted);
         AllocatedBytes += slabBytes;
         var payload = TakeObject();
         payload.Block = new PayloadBlock

@@ -34,6 +34,20 @@ public class PayloadPoolTests
     }
 
     [Fact]
+    public void A_large_buffer_is_reused_even_if_small_buffers_have_filled_the_pool()
+    {
+        var pool = new PayloadPool(retainedBytesMax: 8 << 20);
+        Enumerable.Range(0, 20).Select(_ => pool.Rent(1 << 20)).ToList().ForEach(p => p.Release());
+        pool.Rent(5 << 20).Release();
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        pool.Rent(5 << 20).Release();
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 10);
+        Assert.InRange(pool.RetainedBytes, 5 << 20, 8 << 20);
+    }
+
+    [Fact]
     public void Memory_of_small_buffers_serves_large_ones_afterwards()
     {
         var pool = new PayloadPool();
@@ -137,7 +151,7 @@ public class PayloadPoolTests
     {
         var step = Gen.Select(
             Gen.Int[0, 3],
-            Gen.OneOf(Gen.Int[0, 300], Gen.Int[0, 20_000], Gen.Int[0, PayloadPool.PooledBytesMax]),
+            Gen.OneOf(Gen.Int[0, 300], Gen.Int[0, 20_000], Gen.Int[0, 4 << 20]),
             Gen.Int[0, 1 << 20]
         );
         step.Array[1, 120]

@@ -1,13 +1,13 @@
 namespace RaftLog.Server.Mirroring.Copying;
 
 /// <summary>
-/// Sizes the fetches of one connection so that a response arrives well within the request timeout. A response is too
-/// large for the buffer pool only if a long round trip calls for that.
+/// Sizes the fetches of one connection so that a response arrives well within the request timeout. A response is larger
+/// than the buffers that the pool keeps only if a long round trip calls for that.
 /// </summary>
 internal sealed class FetchSize
 {
-    /// <summary>Leaves room for the partitions' headers.</summary>
-    private const int PooledBytesMax = PayloadPool.PooledBytesMax / 8 * 7;
+    /// <summary>With the partitions' headers, this fits into a slab of the pool.</summary>
+    internal const int NearbyBytesMax = 1792 << 10;
 
     private static readonly TimeSpan WantedDuration = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ShortRoundTrip = TimeSpan.FromMilliseconds(5);
@@ -27,7 +27,7 @@ internal sealed class FetchSize
             Math.Clamp(
                 affordable > Bytes || duration > WantedDuration ? affordable : Bytes,
                 CopyMemory.ResponseBytesMin,
-                _isNearby ? PooledBytesMax : CopyMemory.ResponseBytesMax
+                _isNearby ? NearbyBytesMax : CopyMemory.ResponseBytesMax
             );
     }
 

@@ -22,7 +22,7 @@ internal sealed class SourceCluster : IAsyncDisposable
 
     internal SourceCluster(string name, RaftLogClientOptions options, IDisposable? passwordWatch)
     {
-        (Name, _client, _passwordWatch) = (name, new ClientCore(options), passwordWatch);
+        (Name, _client, _passwordWatch) = (name, new ClientCore(options, new PayloadPool()), passwordWatch);
         _calls = new AdminCalls(_client);
         Leaders = new SourceLeaders(_client);
     }

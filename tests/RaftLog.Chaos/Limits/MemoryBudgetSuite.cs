@@ -34,7 +34,7 @@ internal sealed partial class MemoryBudgetSuite(
     {
         await _cluster.StartAllAsync();
         using var view = new ClusterView(_cluster.Bootstrap);
-        await view.CreateTopicAsync(Topic, Producers, brokers);
+        await view.CreateTopicAsync(Topic, Producers, brokers, new() { ["max.message.bytes"] = "4000000" });
         await view.CreateTopicAsync(
             Compacted,
             1,
@@ -93,7 +93,7 @@ internal sealed partial class MemoryBudgetSuite(
         verdict.Check(
             "compaction runs under the load",
             await HasCompactedAsync(),
-            $"{_acknowledged.Count * 0.9 / clock.Elapsed.TotalSeconds:F0} MB/s produced"
+            $"{_acknowledged.Sum(static each => each.Batch.Length / 1e6) / clock.Elapsed.TotalSeconds:F0} MB/s produced"
         );
         verdict.Check(
             "a consumer is served beside the stalled ones",
@@ -150,7 +150,7 @@ internal sealed partial class MemoryBudgetSuite(
 
     private static byte[] LargeBatch(int seed)
     {
-        var value = new byte[900_000];
+        var value = new byte[seed % 2 == 0 ? 900_000 : 3_000_000];
         new Random(seed).NextBytes(value);
         return RawRecords.Batch([(seed, value)]);
     }

@@ -1,4 +1,3 @@
-using RaftLog.Primitives;
 using RaftLog.Server.Mirroring.Copying;
 
 namespace RaftLog.Server.Tests.Mirroring;
@@ -30,6 +29,6 @@ public sealed class FetchSizeTests
         for (var i = 0; i < 10; i++)
             size.Fetched(size.Bytes, TimeSpan.FromMilliseconds(roundTripMs + (size.Bytes / 100_000.0)));
 
-        Assert.InRange(size.Bytes, isPooled ? 1 << 20 : 8 << 20, isPooled ? PayloadPool.PooledBytesMax : 8 << 20);
+        Assert.InRange(size.Bytes, isPooled ? 1 << 20 : 8 << 20, isPooled ? FetchSize.NearbyBytesMax : 8 << 20);
     }
 }
