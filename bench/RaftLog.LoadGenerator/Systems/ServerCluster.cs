@@ -13,6 +13,10 @@ internal abstract class ServerCluster(SystemSpec spec, string directory, IEnumer
 
     public string? Certificate { get; } = spec.IsTls ? ServerCertificate.Write(directory) : null;
 
+    /// <summary>The last lines that each server has printed.</summary>
+    internal IEnumerable<string> LastLines =>
+        Processes.SelectMany(static process => process.Output.Tail.Concat(process.Errors.Tail));
+
     protected string Folder => directory;
 
     protected List<ServerProcess> Processes { get; } = [];

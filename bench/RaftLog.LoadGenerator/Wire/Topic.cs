@@ -41,7 +41,7 @@ internal sealed class Topic : IDisposable
     /// </summary>
     internal static async Task<Topic> CreateAsync(string bootstrap, TopicOptions options)
     {
-        var clock = Stopwatch.StartNew();
+        var (clock, firstAttempt) = (Stopwatch.StartNew(), Stopwatch.GetTimestamp());
         var topic = new Topic(
             BrokerAddress.FirstOf(bootstrap, options.IsTls),
             $"load-{Guid.NewGuid():N}",
@@ -52,7 +52,7 @@ internal sealed class Topic : IDisposable
             var error = topic.TryCreate(options);
             if (error == ErrorCode.None)
                 break;
-            if (clock.Elapsed > ReadyMax)
+            if (Stopwatch.GetElapsedTime(firstAttempt) > ReadyMax)
                 throw new TimeoutException($"The topic could not be made: {error}.");
             await Task.Delay(LookInterval);
             clock.Restart();
