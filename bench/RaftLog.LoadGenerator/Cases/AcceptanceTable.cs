@@ -13,6 +13,7 @@ internal static class AcceptanceTable
     private static readonly SystemSpec Kafka3 = new(SystemKind.Kafka, 3);
     private static readonly SystemSpec SecureRaftLog3 = new(SystemKind.RaftLog, 3, IsTls: true);
     private static readonly SystemSpec SecureKafka3 = new(SystemKind.Kafka, 3, IsTls: true);
+    private static readonly SystemSpec Disk3 = new(SystemKind.Disk, 3);
     private static readonly SystemSpec Nats3 = new(SystemKind.Nats, 3);
     private static readonly SystemSpec RaftLayer3 = new(SystemKind.RaftLayer, 3);
     private static readonly SystemSpec SofaJRaft3 = new(SystemKind.SofaJRaft, 3);
@@ -53,6 +54,9 @@ internal static class AcceptanceTable
             Duration = duration,
             WarmUp = warmUp,
         };
+        var mixed = bulk with { NeighbourRate = 20 };
+        var steady = bulk with { Driver = Driver.Steady };
+        var raw = bulk with { Driver = Driver.Raw, Connections = 15 };
         var distant = catchUp with { Partitions = 32, RoundTrip = TimeSpan.FromMilliseconds(50) };
         var fanOut = catchUp with
         {
@@ -71,8 +75,51 @@ internal static class AcceptanceTable
                 new(RaftLog3, Fsynced(bulk)),
                 new(Kafka3, bulk),
                 Criterion.Throughput(0.8, 1.3),
+                Criterion.P99(1.5, 1),
                 Criterion.CpuPerGigabyte(0.8, 0.4),
                 Criterion.Memory(0.2, 0.1)
+            ),
+            new(
+                "mixed",
+                "the same beside a neighbour with 20 records/s / Kafka as shipped",
+                new(RaftLog3, Fsynced(mixed)),
+                new(Kafka3, mixed),
+                Criterion.Throughput(0.8, 1.2),
+                Criterion.NeighbourP99(1, 0.5)
+            ),
+            new(
+                "steady",
+                "1 KiB, 16 partitions, at half of the maximum, fsynced / Kafka as shipped",
+                new(RaftLog3, Fsynced(steady)),
+                new(Kafka3, steady),
+                Criterion.Throughput(0.95, 1),
+                Criterion.P50(1.2, 0.5),
+                Criterion.P99(1.2, 0.5),
+                Criterion.CpuPerGigabyte(0.8, 0.4)
+            ),
+            new(
+                "raw",
+                "prebuilt batches of 1 MiB, 16 partitions, fsynced / Kafka as shipped",
+                new(RaftLog3, Fsynced(raw)),
+                new(Kafka3, raw),
+                Criterion.Throughput(0.8, 1.2),
+                Criterion.P99(1.2, 1),
+                Criterion.CpuPerGigabyte(0.8, 0.4)
+            ),
+            new(
+                "raw-mixed",
+                "the same beside a neighbour with 20 records/s / Kafka as shipped",
+                new(RaftLog3, Fsynced(raw with { NeighbourRate = 20 })),
+                new(Kafka3, raw with { NeighbourRate = 20 }),
+                Criterion.Throughput(0.8, 1.2),
+                Criterion.NeighbourP99(1, 0.5)
+            ),
+            new(
+                "disk",
+                "prebuilt batches of 1 MiB, 16 partitions, fsynced / a third of fio's best rate",
+                new(RaftLog3, Fsynced(raw)),
+                new(Disk3, raw with { Driver = Driver.Files, Level = "fsynced" }),
+                Criterion.Throughput(0.6, 0.85)
             ),
             new(
                 "memory-16",

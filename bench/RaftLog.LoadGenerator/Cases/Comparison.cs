@@ -22,9 +22,11 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
     private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(4);
 
     private readonly Dictionary<SystemSpec, ServerCluster> _running = [];
+    private readonly DiskLimit _disk = new(paths.Work);
 
     internal async Task RunAsync(IEnumerable<Matchup> matchups)
     {
+        FreeMemory.KeepMapped();
         foreach (var sameRival in matchups.Where(IsInstalled).GroupBy(static matchup => matchup.Rival.System))
         {
             // A failover restarts a broker, whose JVM is cold afterwards.
@@ -69,6 +71,8 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
         {
             results.AddFailure($"{matchup.Rival}: {e.Message}");
             Log($"Failed: {matchup.Rival}: {e.Message}");
+            foreach (var line in _running.Values.SelectMany(static system => system.LastLines))
+                Console.WriteLine(line);
             await StopAllAsync();
         }
 
@@ -77,6 +81,8 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
 
     private async Task RunAsync(Matchup matchup)
     {
+        if (matchup.Rival.Workload.Driver == Driver.Steady)
+            matchup = await AtHalfOfMaximumAsync(matchup);
         var rival = await WarmUpAsync(matchup.Rival);
         for (var round = 1; round <= matchup.Rounds; round++)
         {
@@ -85,10 +91,39 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
                 var m = await WithTimeoutAsync(contender.Workload, () => MeasureAsync(contender, round));
                 results.Add(m with { Matchup = matchup.Rival.ToString() });
                 Log(
-                    $"round {round}, {contender}: {m.MegabytesPerSecond:F1} MB/s, {m.RecordsPerSecond:F0} records/s, p99 {m.Latency?.P99Ms:F2} ms, {m.CpuSecondsPerGigabyte:F2} CPU s/GB, peak {m.PeakBytes / 1e6:F0} MB, fdatasync {m.ControlMs:F2} ms"
+                    $"round {round}, {contender}: {m.MegabytesPerSecond:F1} MB/s, {m.RecordsPerSecond:F0} records/s, p99 {m.Latency?.P99Ms:F2} ms, {(m.NeighbourLatency is { } quiet ? $"neighbour's p99 {quiet.P99Ms:F0} ms, " : "")}{m.CpuSecondsPerGigabyte:F2} CPU s/GB, peak {m.PeakBytes / 1e6:F0} MB, fdatasync {m.ControlMs:F2} ms"
                 );
             }
         }
+    }
+
+    /// <summary>Gives all contenders one rate: half of what the slowest accepts without a limit.</summary>
+    private async Task<Matchup> AtHalfOfMaximumAsync(Matchup matchup)
+    {
+        var maximum = double.MaxValue;
+        foreach (var steady in matchup.Order(round: 1))
+        {
+            var unlimited = await WarmUpAsync(
+                steady with
+                {
+                    Workload = steady.Workload with { Driver = Driver.Client },
+                }
+            );
+            var run = await WithTimeoutAsync(unlimited.Workload, () => MeasureAsync(unlimited, round: 0));
+            maximum = Math.Min(maximum, run.RecordsPerSecond);
+        }
+
+        return matchup with
+        {
+            Rival = Limit(matchup.Rival),
+            Ours = [.. matchup.Ours.Select(Limit)],
+        };
+
+        Contender Limit(Contender steady) =>
+            steady with
+            {
+                Workload = steady.Workload with { RatePerSecond = (int)(maximum / 2) },
+            };
     }
 
     /// <summary>Returns the rival as it has to be measured to be warm.</summary>
@@ -130,6 +165,7 @@ internal sealed class Comparison(SystemPaths paths, ResultFolder results, string
         var (spec, workload) = contender;
         return spec.Kind switch
         {
+            SystemKind.Disk => await _disk.RunAsync(spec, workload, round),
             SystemKind.Nats => await NatsBench.RunAsync(spec, paths, workload, round),
             SystemKind.RaftLayer or SystemKind.SofaJRaft => await LayerBench.RunAsync(spec, paths, workload, round),
             _ when workload.Driver == Driver.Failover => await FailoverRun.RunAsync(

@@ -50,6 +50,9 @@ internal sealed record Criterion(
     internal static Criterion P99(double must, double aim) =>
         new("p99 ms", static m => m.Latency?.P99Ms ?? double.NaN, must, aim, IsMoreBetter: false);
 
+    internal static Criterion NeighbourP99(double must, double aim) =>
+        new("neighbour's p99 ms", static m => m.NeighbourLatency?.P99Ms ?? double.NaN, must, aim, IsMoreBetter: false);
+
     internal string Verdict(double ratio)
     {
         if (double.IsNaN(ratio))

@@ -1,4 +1,5 @@
 using System.Globalization;
+using RaftLog.LoadGenerator.Measuring;
 using RaftLog.LoadGenerator.Reporting;
 using RaftLog.LoadGenerator.Systems;
 using RaftLog.LoadGenerator.Wire;
@@ -37,6 +38,7 @@ internal static class ClientProgram
             return 2;
         }
 
+        FreeMemory.KeepMapped();
         var work = Directory.CreateTempSubdirectory("raftlog-clients-").FullName;
         try
         {

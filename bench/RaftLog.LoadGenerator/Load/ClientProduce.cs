@@ -6,7 +6,7 @@ using RaftLog.LoadGenerator.Systems;
 namespace RaftLog.LoadGenerator.Load;
 
 /// <summary>
-/// Produces at full speed with one idempotent Confluent.Kafka producer.
+/// Produces with one idempotent Confluent.Kafka producer, at full speed or at a steady rate.
 /// </summary>
 internal sealed class ClientProduce : ILoad
 {
@@ -72,7 +72,8 @@ internal sealed class ClientProduce : ILoad
 
     private void Drive(TimeSpan duration)
     {
-        var until = Stopwatch.GetTimestamp() + (long)(duration.TotalSeconds * Stopwatch.Frequency);
+        var start = Stopwatch.GetTimestamp();
+        var until = start + (long)(duration.TotalSeconds * Stopwatch.Frequency);
         var recordsMax = _workload.BytesMax / _workload.RecordBytes;
         var message = new Message<Null, byte[]> { Value = _values.NewBuffer() };
         for (long i = 0; i < recordsMax && _fatal is null; i++)
@@ -80,7 +81,7 @@ internal sealed class ClientProduce : ILoad
             // Reading the clock costs about a tenth of a send.
             if (i % 16 == 0 && Stopwatch.GetTimestamp() >= until)
                 break;
-            Send(message, (int)(i % _topic.Partitions), isTimed: i % TimedEvery == 0);
+            Send(message, (int)(i % _topic.Partitions), i % TimedEvery == 0 ? Timed(WaitUntilDue(start, i)) : null);
             Records++;
         }
 
@@ -89,14 +90,24 @@ internal sealed class ClientProduce : ILoad
             _fatal ??= $"{left} records were not acknowledged within a minute.";
     }
 
-    private void Send(Message<Null, byte[]> message, int partition, bool isTimed)
+    /// <summary>Returns the time from which the record's latency counts.</summary>
+    private long WaitUntilDue(long start, long record)
+    {
+        if (_workload.Driver != Driver.Steady)
+            return Stopwatch.GetTimestamp();
+        var due = start + (record * Stopwatch.Frequency / _workload.RatePerSecond);
+        Native.SleepUntil(due);
+        return due;
+    }
+
+    private void Send(Message<Null, byte[]> message, int partition, Action<DeliveryReport<Null, byte[]>>? onDelivery)
     {
         RecordValues.Number(message.Value, _sent[partition], 0);
         while (true)
         {
             try
             {
-                _producer.Produce(_partitions[partition], message, isTimed ? Timed() : null);
+                _producer.Produce(_partitions[partition], message, onDelivery);
                 _sent[partition]++;
                 return;
             }
@@ -108,15 +119,12 @@ internal sealed class ClientProduce : ILoad
         }
     }
 
-    private Action<DeliveryReport<Null, byte[]>> Timed()
-    {
-        var start = Stopwatch.GetTimestamp();
-        return report =>
+    private Action<DeliveryReport<Null, byte[]>> Timed(long start) =>
+        report =>
         {
             if (report.Error.IsError)
                 _fatal ??= report.Error.ToString();
             lock (_timing)
                 Latencies.RecordSince(start);
         };
-    }
 }

@@ -6,12 +6,9 @@ using RaftLog.LoadGenerator.Wire;
 
 namespace RaftLog.LoadGenerator.Load;
 
-/// <summary>One run: checks disk latency, warms up with the same workload, pre-faults memory, then measures.</summary>
+/// <summary>One run: checks disk latency, warms up with the same workload, then measures.</summary>
 internal static class LoadRun
 {
-    /// <summary>The page cache used by the replicas of the largest run.</summary>
-    private const long WarmBytes = 10L << 30;
-
     /// <summary>Long enough for every system to remove its deleted files.</summary>
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(1.2);
 
@@ -25,7 +22,7 @@ internal static class LoadRun
     internal static async Task<CpuSample> SampleAsync(ISystemUnderTest system, Workload workload)
     {
         using var topic = await Topic.CreateAsync(system, workload);
-        await using var work = Create(workload, system, topic);
+        await using var work = await CreateAsync(workload, system, topic);
         await work.DriveAsync(ConnectTime);
         var probe = new RunProbe(system);
         await probe.BeginAsync();
@@ -49,13 +46,8 @@ internal static class LoadRun
         Measurement measurement;
         using (var topic = await Topic.CreateAsync(system, workload))
         {
-            await using var work = Create(workload, system, topic);
+            await using var work = await CreateAsync(workload, system, topic);
             await work.DriveAsync(workload.WarmUp);
-
-            // Do this last: the VM host reclaims free memory within seconds, and page faults in the page cache would
-            // then dominate the run's CPU time.
-            if (workload.Driver == Driver.Client)
-                Native.WarmMemory(WarmBytes);
             await probe.BeginAsync();
             using var profile = profiles is null ? null : StartProfile(system, spec, workload, profiles);
             await work.DriveAsync(workload.Duration);
@@ -76,6 +68,7 @@ internal static class LoadRun
                 PeakBytes = probe.PeakBytes,
                 PeakBytesMax = probe.PeakBytesMax,
                 Latency = LatencySummary.Of(work.Latencies.Histogram),
+                NeighbourLatency = (work as BesideNeighbour)?.NeighbourLatency,
                 DiskFlushes = probe.DiskFlushes,
                 ContextSwitches = probe.ContextSwitches,
                 Counters = probe.Counters,
@@ -105,10 +98,17 @@ internal static class LoadRun
         }.Start();
     }
 
+    private static async Task<ILoad> CreateAsync(Workload workload, ISystemUnderTest system, Topic topic)
+    {
+        var load = Create(workload, system, topic);
+        return workload.NeighbourRate > 0 ? await BesideNeighbour.CreateAsync(load, workload, system) : load;
+    }
+
     private static ILoad Create(Workload workload, ISystemUnderTest system, Topic topic) =>
         workload.Driver switch
         {
-            Driver.Client => new ClientProduce(workload, system, topic),
+            Driver.Client or Driver.Steady => new ClientProduce(workload, system, topic),
+            Driver.Raw => new RawProduce(workload, topic),
             Driver.OpenLoop => new OpenLoop(workload, system, topic),
             Driver.Failover => new OpenLoop(workload, system, topic, workload.LingerMs),
             Driver.OneInFlight => new RawProduce(

@@ -16,6 +16,9 @@ internal enum Driver
     /// <summary>Like <see cref="OpenLoop"/>, with linger, while one broker is killed.</summary>
     Failover,
 
+    /// <summary>Like <see cref="Client"/>, at half of the slower system's maximum.</summary>
+    Steady,
+
     /// <summary>Prebuilt batches over plain sockets, at maximum throughput.</summary>
     Raw,
 
@@ -33,6 +36,9 @@ internal enum Driver
 
     /// <summary>Entries of one record, proposed to a Raft group inside its process.</summary>
     Entries,
+
+    /// <summary>Writes with fdatasync to plain files, as much as three replicas write.</summary>
+    Files,
 }
 
 /// <summary>The load parameters of a run.</summary>
@@ -66,6 +72,9 @@ internal sealed record Workload
     /// <summary>Records per second at fixed intervals.</summary>
     internal int RatePerSecond { get; init; } = 1000;
 
+    /// <summary>The records per second of a second client with a topic of its own; 0 for no such client.</summary>
+    internal int NeighbourRate { get; init; }
+
     /// <summary>The consumer count for <see cref="Driver.FanOut"/>.</summary>
     internal int Consumers { get; init; } = 1;
 
@@ -97,12 +106,15 @@ internal sealed record Workload
             var batch = BatchBytes >= 1 << 20 ? $"{BatchBytes >> 20} MiB" : $"{BatchBytes >> 10} KiB";
             var partitions = Partitions == 1 ? "1 partition" : $"{Partitions} partitions";
             var producers = Producers == 1 ? "1 producer" : $"{Producers} producers";
+            var neighbour = NeighbourRate > 0 ? $", beside {NeighbourRate} records/s" : "";
             return Driver switch
             {
-                Driver.Client => $"{size}, {partitions}, linger {LingerMs}, batches up to {batch}",
+                Driver.Client => $"{size}, {partitions}, linger {LingerMs}, batches up to {batch}{neighbour}",
+                Driver.Steady => $"{size}, {partitions}, linger {LingerMs}, at half of the maximum",
+                Driver.Files => "appends with fdatasync, a third of the rate",
                 Driver.OpenLoop => $"{size} without linger at {RatePerSecond}/s, {partitions}, {producers}, end to end",
                 Driver.Failover => $"{size} at {RatePerSecond}/s, {partitions}, end to end, kill -9 of one broker",
-                Driver.Raw => $"{size}, {partitions}, raw, batches of {batch}, {Connections} connections x {InFlight}",
+                Driver.Raw => $"{size}, {partitions}, raw, batches of {batch}, {Connections} connections x {InFlight}{neighbour}",
                 Driver.OneInFlight => $"{size}, one in flight, raw",
                 Driver.Transactions =>
                     $"transactions of {TransactionLoad.RecordsOfTransaction} x {size}, {partitions}, {producers}, protocol {TransactionProtocol}, raw",

@@ -44,6 +44,9 @@ internal sealed record Measurement
     /// <summary>Latency as defined by the workload; null if it measures none.</summary>
     public LatencySummary? Latency { get; init; }
 
+    /// <summary>The end-to-end latency of the low-volume client beside the load; null if there is none.</summary>
+    public LatencySummary? NeighbourLatency { get; init; }
+
     /// <summary>The context switches of the system's threads.</summary>
     public long ContextSwitches { get; init; }
 

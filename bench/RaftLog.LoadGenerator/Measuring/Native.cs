@@ -7,7 +7,6 @@ internal static partial class Native
 {
     private const int ClockMonotonic = 1;
     private const int AbsoluteTime = 1;
-    private const int AdviseHugePages = 14;
     private const int SetTimerSlack = 29;
     private const long NanosecondsPerSecond = 1_000_000_000;
 
@@ -35,26 +34,6 @@ internal static partial class Native
     /// <summary>Reduces this thread's timer slack from 50 microseconds to 1.</summary>
     internal static void SleepPrecisely() => _ = prctl(SetTimerSlack, 1000, 0, 0, 0);
 
-    /// <summary>
-    /// Pre-faults as much memory as a run will use for page cache. If the VM host reclaims free memory within seconds,
-    /// first-touch page faults cost more than the measured work.
-    /// </summary>
-    internal static unsafe void WarmMemory(long bytes)
-    {
-        const nuint HugePage = 2 << 20;
-        var block = (byte*)NativeMemory.AlignedAlloc((nuint)bytes, HugePage);
-        try
-        {
-            _ = madvise((nint)block, (nuint)bytes, AdviseHugePages);
-            for (long at = 0; at < bytes; at += 4096)
-                block[at] = 1;
-        }
-        finally
-        {
-            NativeMemory.AlignedFree(block);
-        }
-    }
-
     [LibraryImport("libc")]
     private static partial void sync();
 
@@ -63,9 +42,6 @@ internal static partial class Native
 
     [LibraryImport("libc")]
     private static partial int prctl(int option, nuint a, nuint b, nuint c, nuint d);
-
-    [LibraryImport("libc")]
-    private static partial int madvise(nint address, nuint length, int advice);
 
     private struct TimeSpec
     {

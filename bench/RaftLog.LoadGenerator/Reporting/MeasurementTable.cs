@@ -14,6 +14,8 @@ internal static class MeasurementTable
         ("p99 ms", static m => m.Latency?.P99Ms ?? double.NaN),
         ("p99.9 ms", static m => m.Latency is { P999Ms: > 0 } latency ? latency.P999Ms : double.NaN),
         ("max ms", static m => m.Latency is { MaxMs: > 0 } latency ? latency.MaxMs : double.NaN),
+        ("neighbour's p50 ms", static m => m.NeighbourLatency?.P50Ms ?? double.NaN),
+        ("neighbour's p99 ms", static m => m.NeighbourLatency?.P99Ms ?? double.NaN),
         ("CPU s/GB", static m => m.CpuSecondsPerGigabyte),
         ("CPU us/record", static m => m.CpuMicrosecondsPerRecord),
         ("context switches/record", static m =>

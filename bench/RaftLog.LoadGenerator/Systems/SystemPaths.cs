@@ -34,6 +34,7 @@ internal sealed record SystemPaths(string? RaftLog, string? Kafka, string? Nats,
                 JRaft,
                 "--jraft bench/rivals/jraft: needs a JDK, and the jars of com.alipay.sofa:jraft-core in the folder that JRAFT_LIBS names. See bench/README.md."
             ),
+            SystemKind.Disk => (DiskLimit.FindFio(), "The disk's limit needs fio on PATH."),
             _ => (Environment.ProcessPath, ""),
         };
         if (path is not null && (File.Exists(path) || Directory.Exists(path)))

@@ -17,6 +17,9 @@ internal enum SystemKind
 
     /// <summary>Another build of RaftLog, usually the previous release.</summary>
     Previous,
+
+    /// <summary>The disk alone, written by fio.</summary>
+    Disk,
 }
 
 /// <summary>A system to be started.</summary>
@@ -31,6 +34,7 @@ internal readonly record struct SystemSpec(SystemKind Kind, int Brokers, bool Is
             SystemKind.RaftLog => "RaftLog",
             SystemKind.Previous => "previous RaftLog",
             SystemKind.Kafka => "Kafka",
+            SystemKind.Disk => "fio",
             SystemKind.Nats => "NATS JetStream, sync always",
             SystemKind.RaftLayer => "RaftLog's Raft layer",
             _ => "SOFAJRaft",
