@@ -49,8 +49,9 @@ internal sealed class Topic : IDisposable
         );
         while (true)
         {
+            // The name is unique, so an existing topic is from an attempt that failed but took effect.
             var error = topic.TryCreate(options);
-            if (error == ErrorCode.None)
+            if (error is ErrorCode.None or ErrorCode.TopicAlreadyExists)
                 break;
             if (Stopwatch.GetElapsedTime(firstAttempt) > ReadyMax)
                 throw new TimeoutException($"The topic could not be made: {error}.");
