@@ -114,7 +114,8 @@ internal sealed record Workload
                 Driver.Files => "appends with fdatasync, a third of the rate",
                 Driver.OpenLoop => $"{size} without linger at {RatePerSecond}/s, {partitions}, {producers}, end to end",
                 Driver.Failover => $"{size} at {RatePerSecond}/s, {partitions}, end to end, kill -9 of one broker",
-                Driver.Raw => $"{size}, {partitions}, raw, batches of {batch}, {Connections} connections x {InFlight}{neighbour}",
+                Driver.Raw =>
+                    $"{size}, {partitions}, raw, batches of {batch}, {Connections} connections x {InFlight}{neighbour}",
                 Driver.OneInFlight => $"{size}, one in flight, raw",
                 Driver.Transactions =>
                     $"transactions of {TransactionLoad.RecordsOfTransaction} x {size}, {partitions}, {producers}, protocol {TransactionProtocol}, raw",

@@ -47,7 +47,10 @@ internal static partial class FreeMemory
             _ = madvise(huge, HugePage, Advice.NoHugePages);
 
             // A page in a pipe cannot be moved, so memory compaction cannot join the huge page again.
-            if (i % PagesPerPipe == 0 && (pipe2(pipe, CloseOnExec) != 0 || fcntl(pipe[1], SetPipeSize, PagesPerPipe * Page) < 0))
+            if (
+                i % PagesPerPipe == 0
+                && (pipe2(pipe, CloseOnExec) != 0 || fcntl(pipe[1], SetPipeSize, PagesPerPipe * Page) < 0)
+            )
                 return;
             _ = vmsplice(pipe[1], [(nint)huge, Page], 1, 0);
         }

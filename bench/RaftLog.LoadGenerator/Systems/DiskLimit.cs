@@ -94,7 +94,11 @@ internal sealed class DiskLimit(string folder)
                 "--output-format=json",
                 Option("bs", WriteMiB, "m"),
                 Option("numjobs", Files),
-                Option("size", Math.Max(4 * WriteMiB, (int)(MebibytesPerSecondMax * duration.TotalSeconds / Files)), "m"),
+                Option(
+                    "size",
+                    Math.Max(4 * WriteMiB, (int)(MebibytesPerSecondMax * duration.TotalSeconds / Files)),
+                    "m"
+                ),
                 Option("runtime", (int)duration.TotalMilliseconds, "ms"),
                 Option("direct", IsDirect ? 1 : 0),
                 IsPreallocated ? "--fallocate=native" : "--create_on_open=1",
