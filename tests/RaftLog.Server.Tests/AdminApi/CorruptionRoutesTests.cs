@@ -30,7 +30,8 @@ public sealed class CorruptionRoutesTests
 
         Assert.True((await api.SendAsync(Discard, OneToThree)).As<DiscardReceipt>().IsApplied);
 
-        Assert.Equal(["first", "last"], (await topic.FetchAsync(0)).Values());
+        // The discard reopens the replica, which serves records only after its election.
+        Assert.Equal(["first", "last"], (await topic.FetchAsync(0, maxWaitMs: 20_000)).Values());
         Assert.Empty((await api.GetAsync<CorruptRangeList>(CorruptTopic.Ranges)).Ranges);
         Assert.True(
             topic.Nodes.Log.HasMessage("DeleteRecords partition t-0 (discard corrupt ranges: offsets 1 to 2): None")

@@ -113,9 +113,9 @@ internal sealed class CorruptTopic(TransactionCluster kafka, int[] brokers) : IA
     }
 
     /// <summary>The leader's response.</summary>
-    internal async Task<FetchResponse.PartitionData> FetchAsync(long offset) =>
+    internal async Task<FetchResponse.PartitionData> FetchAsync(long offset, int maxWaitMs = 0) =>
         (
-            await kafka.RoundTripAsync<FetchResponse>(Batches.Fetch("t", 0, offset), 11, static response =>
+            await kafka.RoundTripAsync<FetchResponse>(Batches.Fetch("t", 0, offset, maxWaitMs), 11, static response =>
                 response.Only().ErrorCode is not (ErrorCode.NotLeaderOrFollower or ErrorCode.UnknownTopicOrPartition)
             )
         ).Only();
