@@ -15,8 +15,8 @@ namespace RaftLog.Server.KafkaApi.Handlers;
 /// <remarks>
 /// v7 adds sessions (KIP-227); v9 adds the leader epoch; v11 adds the rack; v12 is flexible and adds diverging epochs;
 /// v13 adds topic ids; v16 adds leader hints (KIP-951). <see cref="ReplicaSelector"/> routes a client with a rack to a
-/// follower (KIP-392). Divergences from Kafka: a response never ends with a partial batch, and holds at most 2 MiB of
-/// records unless one batch is larger. Fetches with a replica_id of 0 and above are rejected, because replication does
+/// follower (KIP-392). Divergences from Kafka: a response never ends with a partial batch, and is smaller than the
+/// client allows while memory is short. Fetches with a replica_id of 0 and above are rejected, because replication does
 /// not use this API and a client must not pose as a replica.
 /// </remarks>
 internal sealed class FetchHandler(
