@@ -22,13 +22,13 @@ public sealed class FetchSizeTests
     [Theory]
     [InlineData(1, true)]
     [InlineData(50, false)]
-    public void Only_a_distant_source_gets_fetches_beyond_the_pooled_size(int roundTripMs, bool isPooled)
+    public void Only_a_distant_source_gets_large_fetches(int roundTripMs, bool isNearby)
     {
         var size = new FetchSize();
 
         for (var i = 0; i < 10; i++)
             size.Fetched(size.Bytes, TimeSpan.FromMilliseconds(roundTripMs + (size.Bytes / 100_000.0)));
 
-        Assert.InRange(size.Bytes, isPooled ? 1 << 20 : 8 << 20, isPooled ? FetchSize.NearbyBytesMax : 8 << 20);
+        Assert.InRange(size.Bytes, isNearby ? 1 << 20 : 8 << 20, isNearby ? FetchSize.NearbyBytesMax : 8 << 20);
     }
 }
