@@ -239,7 +239,7 @@ internal sealed class MetadataHandler(
             ControllerId = ReachableBrokers.ControllerOn(cluster, image, context.Client.Listener),
             ClusterAuthorizedOperations = request.IncludeClusterAuthorizedOperations
                 ? AuthorizedOperations.OnCluster(authorizer, context)
-                : AuthorizedOperations.NotRequested,
+                : OperationBits.NotRequested,
         };
 
         // All brokers are fenced while the whole cluster stops. librdkafka forgets every broker that is not listed, and
@@ -335,7 +335,7 @@ internal sealed class MetadataHandler(
             IsInternal = topic.IsInternal,
             TopicAuthorizedOperations = request.IncludeTopicAuthorizedOperations
                 ? AuthorizedOperations.OnTopic(authorizer, context, topic.Name)
-                : AuthorizedOperations.NotRequested,
+                : OperationBits.NotRequested,
         };
         var lists = topic.Partitions.Length > SharedNodeLists.PartitionsMin ? new SharedNodeLists() : null;
         response.Partitions.Capacity = topic.Partitions.Length;
@@ -372,6 +372,6 @@ internal sealed class MetadataHandler(
             ErrorCode = error,
             Name = name ?? (context.Version >= 12 ? null : ""),
             TopicId = id,
-            TopicAuthorizedOperations = AuthorizedOperations.NotRequested,
+            TopicAuthorizedOperations = OperationBits.NotRequested,
         };
 }

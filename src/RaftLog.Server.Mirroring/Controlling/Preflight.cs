@@ -1,4 +1,5 @@
 using RaftLog.Configs;
+using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Server.Mirroring.Calls;
 using RaftLog.Server.Mirroring.Schemas;
 using RaftLog.Server.Mirroring.Sources;
@@ -42,11 +43,12 @@ internal sealed class Preflight(
                 ]
             ),
             .. topics.Preview(mirror, survey),
+            .. FindOrphans(mirror, survey.Metadata),
             .. await topics.FindHiddenAsync(mirror, isFresh: true, ct),
             .. from each in survey.Metadata.Topics
             where
                 followed.Contains(each.Name)
-                && SourceMetadata.Denies(each.Topic.TopicAuthorizedOperations, AclOperation.Read)
+                && OperationBits.Deny(each.Topic.TopicAuthorizedOperations, AclOperation.Read)
             select Problems.Unauthorized("Read on the topic").For(each.Name),
             .. survey.Topics.SelectMany(Risks),
             .. from each in survey.Metadata.Topics
@@ -92,6 +94,16 @@ internal sealed class Preflight(
             .Select(pattern =>
                 Problems.NoMatch(pattern == NamePatterns.All ? Severity.Warning : severity, noun, pattern)
             );
+
+    /// <summary>Warns of copies whose source topic is gone. The other topics can still be copied.</summary>
+    private IEnumerable<MirrorProblem> FindOrphans(MirrorImage mirror, SourceMetadata metadata) =>
+        from topic in MirrorDecisions.TopicsToPromote(services.Cluster.Image, mirror.Source, [])
+        let problem = metadata.FindLeader(new(topic.Name, 0), topic.Mirror!).Problem // The topic is mirrored.
+        where problem == Problems.Recreated || problem == Problems.Deleted
+        select problem.For(topic.Name) with
+        {
+            Severity = Severity.Warning,
+        };
 
     private IEnumerable<MirrorProblem> Risks(SourceTopic topic)
     {

@@ -172,7 +172,7 @@ internal sealed class SourceCluster : IAsyncDisposable
         var response = await SourceException.TranslateAsync(() =>
             RequestMetadataAsync(new() { Topics = [], IncludeClusterAuthorizedOperations = true }, ct)
         );
-        return SourceMetadata.Denies(response.ClusterAuthorizedOperations, AclOperation.Describe);
+        return OperationBits.Deny(response.ClusterAuthorizedOperations, AclOperation.Describe);
     }
 
     /// <summary>Returns the names and patterns of the selected topics that the source would not list.</summary>

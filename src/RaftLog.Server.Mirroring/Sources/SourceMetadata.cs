@@ -51,10 +51,6 @@ internal sealed class SourceMetadata(MetadataResponse response)
         orderby each.Key.Partition
         select each.Key;
 
-    /// <summary>True if the source has reported the user's authorized operations, and they lack this one.</summary>
-    internal static bool Denies(int authorizedOperations, AclOperation operation) =>
-        authorizedOperations != int.MinValue && (authorizedOperations & (1 << (int)operation)) == 0;
-
     internal int PartitionCountOf(string topic) => _topics.GetValueOrDefault(topic)?.Partitions.Count ?? 0;
 
     /// <summary>Adds the topics of a later response.</summary>

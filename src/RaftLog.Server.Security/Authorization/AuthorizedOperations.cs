@@ -9,9 +9,6 @@ namespace RaftLog.Server.Security.Authorization;
 /// </summary>
 internal static class AuthorizedOperations
 {
-    /// <summary>The field's value when the client did not request it.</summary>
-    internal const int NotRequested = int.MinValue;
-
     internal static int OnTopic(IAuthorizer authorizer, IAuthorizableRequest context, string topic) =>
         Collect(authorizer, context, AclResource.Topic, topic);
 

@@ -271,6 +271,10 @@ public class MirrorProblemTests
         await RecreateAtSourceAsync(pair, "orders");
 
         Assert.Equal(["orders-0"], await pair.AwaitProblemAsync("recreated"));
+        Assert.Contains(
+            "recreated",
+            MirrorPair.CodesOf((await pair.AtTarget.DoAsync("mirror check kafka -o json")).Item)
+        );
         await ExplainOutput.ByAsync(pair.AtTarget, "partition orders-0", "mirrorFailed");
         Assert.Equal(copied, await MirrorPair.ReadAsync(pair.Target, "orders"));
         await pair.AtTarget.DoAsync("topic delete orders --yes");

@@ -91,7 +91,7 @@ internal sealed class DescribeClusterHandler(
     private int OperationsOf(RequestContext context, DescribeClusterRequest request)
     {
         if (!request.IncludeClusterAuthorizedOperations)
-            return AuthorizedOperations.NotRequested;
+            return OperationBits.NotRequested;
         return authorizer.AllowsCluster(context, AclOperation.Describe)
             ? AuthorizedOperations.OnCluster(authorizer, context)
             : 0;
