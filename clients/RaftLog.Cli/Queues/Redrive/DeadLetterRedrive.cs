@@ -18,6 +18,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
     private const int MetadataLengthMax = 3400;
 
     private readonly HashSet<int> _reportedDeletions = [];
+    private readonly HashSet<string> _unreadableTopics = [];
     private Dictionary<int, long>? _ends;
 
     internal required LetterSelection Selection { get; init; }
@@ -117,7 +118,12 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
     {
         foreach (var sent in finished.Sent)
         {
-            if (Sources is not null && await Sources.IsLostAsync(sent, run.Token))
+            var isLost = Sources is null ? false : await Sources.IsLostAsync(sent, run.Token);
+            if (isLost is null && _unreadableTopics.Add(sent.Topic))
+                run.Terminal.WriteLines(
+                    $"Warning: without Read on topic {sent.Topic}, the command cannot check that earlier redrives' records still exist. After a restore or failover, reset the group {ProgressGroup}."
+                );
+            if (isLost == true)
                 throw new CliException(
                     ExitCode.Conflict,
                     "Nothing was sent.",

@@ -87,8 +87,8 @@ internal sealed class LetterSources(
 
     internal static uint ChecksumOf(RawRecord record) => Crc32C.Append(Crc32C.Compute(record.Key), record.Value);
 
-    /// <summary>Checks a record that an earlier run has sent.</summary>
-    internal async Task<bool> IsLostAsync(RedrivenRecord sent, CancellationToken ct)
+    /// <summary>Checks a record that an earlier run has sent. Returns null if the operator may not read it.</summary>
+    internal async Task<bool?> IsLostAsync(RedrivenRecord sent, CancellationToken ct)
     {
         if (
             !topics.TryGetValue(sent.Topic, out var topic)
@@ -110,7 +110,7 @@ internal sealed class LetterSources(
         catch (RaftLogException e) when (!e.IsRetriable)
         {
             // A redrive of letters that have copies needs no Read on their topic.
-            return false;
+            return e.ErrorCode == ErrorCode.TopicAuthorizationFailed ? null : false;
         }
     }
 

@@ -29,8 +29,8 @@ public sealed class FinishedLetters
 {
     private const string Tag = "redrive1:";
 
-    /// <summary>Keeps the metadata below <c>offset.metadata.max.bytes</c>.</summary>
-    private const int SentMax = 24;
+    /// <summary>The default <c>offset.metadata.max.bytes</c>.</summary>
+    private const int MetadataLengthMax = 4096;
 
     /// <summary>
     /// Sorted, and never adjacent. The first range starts at offset 0, and may be empty. A range that consists only of
@@ -40,7 +40,7 @@ public sealed class FinishedLetters
 
     private readonly List<RedrivenRecord> _sent = [];
 
-    /// <summary>The last record sent to each of the most recently used partitions.</summary>
+    /// <summary>The last record sent to each partition, oldest first.</summary>
     public IReadOnlyList<RedrivenRecord> Sent => _sent;
 
     /// <summary>The offset below which all letters are finished.</summary>
@@ -121,31 +121,18 @@ public sealed class FinishedLetters
         }
     }
 
-    /// <summary>Returns the offset commit that stores this state.</summary>
+    /// <summary>
+    /// Returns the offset commit that stores this state. If the metadata cannot hold all sent records, it omits the
+    /// oldest, because a restore or a promotion loses the newest first.
+    /// </summary>
     public (long Offset, string Metadata) ToCommit()
     {
-        var stored = _ranges.FindAll(static range => range.IsStored);
-        if (stored.Count == 1 && _sent.Count == 0)
-            return (FirstUnfinished, "");
-        var bytes = new ArrayBufferWriter<byte>();
-        var writer = new KafkaWriter(bytes);
-        writer.WriteUnsignedVarint((uint)stored.Count - 1);
-        foreach (var (previous, range) in stored.Zip(stored.Skip(1)))
+        for (var count = _sent.Count; ; count = count * 7 / 8)
         {
-            WriteLength(ref writer, range.First - previous.End);
-            WriteLength(ref writer, range.End - range.First);
+            var metadata = Encode(_sent[^count..]);
+            if (metadata.Length <= MetadataLengthMax || count == 0)
+                return (FirstUnfinished, metadata);
         }
-
-        foreach (var sent in _sent)
-        {
-            writer.WriteString(sent.Topic, flexible: true);
-            writer.WriteVarint(sent.Partition);
-            writer.WriteVarlong(sent.Offset);
-            writer.WriteUInt32(sent.Checksum);
-        }
-
-        writer.Complete();
-        return (FirstUnfinished, Tag + Base64Url.EncodeToString(RawDeflate.Compress(bytes.WrittenSpan)));
     }
 
     /// <summary>Returns the metadata's length with more finished offsets, and without <see cref="Sent"/>.</summary>
@@ -170,7 +157,6 @@ public sealed class FinishedLetters
     {
         _sent.RemoveAll(each => (each.Topic, each.Partition) == (record.Topic, record.Partition));
         _sent.Add(record);
-        _sent.RemoveRange(0, Math.Max(0, _sent.Count - SentMax));
     }
 
     /// <summary>Marks a range as finished. The end is exclusive.</summary>
@@ -191,6 +177,32 @@ public sealed class FinishedLetters
 
     private static void WriteLength(ref KafkaWriter writer, long length) =>
         writer.WriteVarlong((length >>> 1) ^ -(length & 1));
+
+    private string Encode(List<RedrivenRecord> records)
+    {
+        var stored = _ranges.FindAll(static range => range.IsStored);
+        if (stored.Count == 1 && records.Count == 0)
+            return "";
+        var bytes = new ArrayBufferWriter<byte>();
+        var writer = new KafkaWriter(bytes);
+        writer.WriteUnsignedVarint((uint)stored.Count - 1);
+        foreach (var (previous, range) in stored.Zip(stored.Skip(1)))
+        {
+            WriteLength(ref writer, range.First - previous.End);
+            WriteLength(ref writer, range.End - range.First);
+        }
+
+        foreach (var sent in records)
+        {
+            writer.WriteString(sent.Topic, flexible: true);
+            writer.WriteVarint(sent.Partition);
+            writer.WriteVarlong(sent.Offset);
+            writer.WriteUInt32(sent.Checksum);
+        }
+
+        writer.Complete();
+        return Tag + Base64Url.EncodeToString(RawDeflate.Compress(bytes.WrittenSpan));
+    }
 
     private void Merge(long first, long end, bool isStored)
     {
