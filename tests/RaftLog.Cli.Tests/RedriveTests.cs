@@ -104,6 +104,23 @@ public class RedriveTests(LiveCluster live)
         Assert.Equal([0, 1, 6, 7, 8, 9, 10], Enumerable.Range(0, 15).Where(i => stored.Contains(i)));
     }
 
+    [Theory]
+    [InlineData(256, 256)]
+    [InlineData(5000, 256)]
+    public void A_commit_has_the_newest_sent_records_that_fit(int partitions, int keptMin)
+    {
+        var (random, finished) = (new Random(1), new FinishedLetters());
+        for (var partition = 0; partition < partitions; partition++)
+            finished.AddSent(new("orders", partition, random.Next(10_000_000), (uint)random.NextInt64()));
+
+        var (offset, metadata) = finished.ToCommit();
+
+        var kept = FinishedLetters.FromCommit(offset, metadata).Sent;
+        Assert.InRange(metadata.Length, 0, 4096);
+        Assert.InRange(kept.Count, keptMin, partitions);
+        Assert.Equal(finished.Sent.TakeLast(kept.Count), kept);
+    }
+
     [Fact]
     public async Task A_wrong_group_or_source_topic_is_reported()
     {
@@ -449,24 +466,58 @@ public class RedriveTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_letter_stays_if_its_compacted_topic_cannot_be_checked()
+    public async Task A_letter_stays_until_the_ACLs_allow_the_check_of_its_compacted_topic()
     {
         await using var own = await LiveCluster.StartAsync(1);
         var owner = new RedriveTests(own);
         var scene = owner._scene;
         await owner.CompactedQueueAsync("a=old");
         await owner.RejectAsync(1);
-        var alice = await OperatorScenario.AliceAsync(scene);
-        foreach (var resource in (string[])["--topic dlq.mailers", "--group mailers", "--group mailers.redrive"])
-            await scene.DoAsync($"acl add --user alice --operation all {resource}");
-        foreach (var operation in (string[])["write", "describe-configs"])
-            await scene.DoAsync($"acl add --user alice --operation {operation} --topic orders");
+        await scene.DoAsync("queue create billing orders");
         await owner.SendAsync("a=new");
+        await scene.DoAsync("group seek mailers -t orders --to end --yes");
+        var alice = await owner.OperatorWithoutReadAsync();
+        var redrive = scene.Own("queue redrive mailers --yes");
 
-        (await alice.RunAsync(scene.Own("queue redrive mailers --yes"))).Fails(
-            ExitCode.Failed,
-            "you need Read on the topic"
-        );
+        (await alice.RunAsync(redrive)).Fails(ExitCode.Failed, "you need Read on the topic");
+        await scene.DoAsync("acl add --user alice --operation read --topic orders");
+        (await alice.RunAsync(redrive)).Fails(ExitCode.Failed, "you need Describe on the cluster");
+        await scene.DoAsync("acl add --user alice --operation describe --cluster");
+        (await alice.RunAsync(redrive)).Fails(ExitCode.Failed, "on all share groups");
+        await scene.DoAsync("acl add --user alice --operation describe --group billing");
+        (await alice.RunAsync(redrive)).Fails(ExitCode.Failed, "which may be unfinished");
+        await scene.DoAsync("group seek billing -t orders --to end --yes");
+        await alice.DoAsync(redrive);
+
+        Assert.Equal(["old", "new", "old"], await owner.ValuesAsync());
+    }
+
+    [Fact]
+    public async Task Write_suffices_for_a_topic_that_is_not_compacted_but_not_for_the_check_of_the_last_run()
+    {
+        await using var own = await LiveCluster.StartAsync(1);
+        var owner = new RedriveTests(own);
+        await owner._scene.DoAsync("queue create mailers orders");
+        await owner.SendAsync("a=old");
+        await owner.RejectAsync(1);
+        await owner.SendAsync("a=new");
+        var alice = await owner.OperatorWithoutReadAsync();
+        var redrive = owner._scene.Own("queue redrive mailers --yes");
+
+        var (first, second) = (await alice.DoAsync(redrive), await alice.DoAsync(redrive));
+
+        Assert.Equal(["old", "new", "old"], await owner.ValuesAsync());
+        Assert.DoesNotContain("Warning", first.Error, StringComparison.Ordinal);
+        Assert.Contains("without Read on topic", second.Error, StringComparison.Ordinal);
+    }
+
+    private async Task<Shell> OperatorWithoutReadAsync()
+    {
+        var alice = await OperatorScenario.AliceAsync(_scene);
+        foreach (var resource in (string[])["--topic dlq.mailers", "--group mailers", "--group mailers.redrive"])
+            await _scene.DoAsync($"acl add --user alice --operation all {resource}");
+        await _scene.DoAsync("acl add --user alice --operation write --topic orders");
+        return alice;
     }
 
     private async Task QueueAsync(bool copies, string value)

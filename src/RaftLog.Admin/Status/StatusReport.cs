@@ -36,6 +36,9 @@ internal sealed record StatusReport(
     /// <summary>Each topic's <c>min.insync.replicas</c> if it exceeds 1, if the restart check was run.</summary>
     public IReadOnlyDictionary<string, int>? InSyncMins { get; init; }
 
+    /// <summary>The compacted topics among <see cref="Topics"/>; null from release 0.3.0.</summary>
+    public IReadOnlyList<string>? CompactedTopics { get; init; }
+
     /// <summary>The unhealthy partitions that <see cref="Topics"/> omits, if the brokers are reported.</summary>
     public IReadOnlyList<PartitionEvidence>? OtherUnhealthyPartitions { get; init; }
 

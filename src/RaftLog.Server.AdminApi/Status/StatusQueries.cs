@@ -47,6 +47,7 @@ internal static class StatusQueries
             topics
         )
         {
+            CompactedTopics = [.. topics.Keys.Where(name => IsCompacted(services, image, name))],
             OtherUnhealthyPartitions = [.. Diagnosis.UnhealthyOf(all).Where(each => !topics.ContainsKey(each.Topic))],
             Balancer = cluster.Balancer,
             BalancerSettings = withBrokers ? BalancerSettings.Of(services.Cluster.Configs, image) : null,
@@ -74,6 +75,11 @@ internal static class StatusQueries
                 IsMoving = each.Partition.HasTarget,
             });
     }
+
+    private static bool IsCompacted(ApiServices services, MetadataImage image, string topic) =>
+        services
+            .Cluster.Configs.TopicSettings(image, image.TopicsByName[topic])
+            .CleanupPolicy.HasFlag(CleanupPolicy.Compact);
 
     private static Dictionary<string, int> InSyncMinsOf(ApiServices services, MetadataImage image) =>
         (

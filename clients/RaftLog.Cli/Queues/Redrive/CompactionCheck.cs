@@ -1,7 +1,10 @@
+using RaftLog.Admin.Status;
 using RaftLog.Cli.Groups;
 using RaftLog.Cli.Status;
+using RaftLog.Client.Admin;
 using RaftLog.Client.Reading;
 using RaftLog.Configs;
+using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Cli.Queues.Redrive;
 
@@ -9,6 +12,9 @@ namespace RaftLog.Cli.Queues.Redrive;
 /// Leaves out the letters whose records would make compaction delete a newer, unfinished record. An instance serves one
 /// pass over the letters, and reads each compacted partition once.
 /// </summary>
+/// <remarks>
+/// Where an ACL hides a fact, the check assumes the worst: the topic is compacted, or a group has finished nothing.
+/// </remarks>
 internal sealed class CompactionCheck(Invocation run, RaftLogClient client, string group)
 {
     private readonly Dictionary<string, bool> _isCompacted = [];
@@ -18,11 +24,15 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
     /// </summary>
     private readonly Dictionary<TopicPartition, Dictionary<string, long>?> _newest = [];
 
-    /// <summary>The compacted topics whose records or groups the operator may not read.</summary>
+    /// <summary>The compacted topics whose records the operator may not read.</summary>
     private readonly HashSet<string> _unreadable = [];
+
+    /// <summary>The topics that only count as compacted because their <c>cleanup.policy</c> is hidden.</summary>
+    private readonly HashSet<string> _assumedCompacted = [];
 
     /// <summary>The lowest position in each partition, among the group and all share groups.</summary>
     private Dictionary<TopicPartition, long>? _positions;
+    private bool _mayLackGroups;
 
     /// <summary>Also orders the letters of compacted partitions by source offset, so that the newest stays.</summary>
     internal async Task<List<ResolvedLetter>> ApplyAsync(List<ResolvedLetter> results)
@@ -53,51 +63,68 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
 
     private ResolvedLetter Check(ResolvedLetter result)
     {
-        if (result is { Problem: null, Letter.Source.Topic: { } topic } && _unreadable.Contains(topic))
-            return result with
-            {
-                Problem =
-                    $"Topic {topic} is compacted, so the record could replace a newer record with its key. To check that, you need Read on the topic, and Describe on its groups.",
-            };
-        if (NewestOf(result) is not { } newest || result.Record.Key is not { } bytes)
+        if (result is not { Problem: null, Letter.Source.Topic: { } topic, Record.Key: { } bytes })
+            return result;
+        if (_unreadable.Contains(topic))
+            return LeaveUnchecked(result, topic, "Read on the topic");
+        if (NewestOf(result) is not { } newest)
             return result;
         var (key, offset) = (Convert.ToBase64String(bytes), OffsetOf(result));
         if (newest.GetValueOrDefault(key, offset) > offset)
-            return LeaveOut(result);
+            return _mayLackGroups || _assumedCompacted.Contains(topic)
+                ? LeaveUnchecked(result, topic, "Describe on the cluster and on all share groups")
+                : LeaveOut(result);
         newest[key] = offset;
         return result with { CompactionKey = (result.Letter.Source, key) };
     }
 
-    /// <summary>Returns null if the topic is not compacted, or if the operator lacks the ACLs to check it.</summary>
+    private ResolvedLetter LeaveUnchecked(ResolvedLetter result, string topic, string acl) =>
+        result with
+        {
+            Problem = _assumedCompacted.Contains(topic)
+                ? $"If topic {topic} is compacted, the record could replace a newer record with its key. To check that, you need DescribeConfigs on the topic."
+                : $"Topic {topic} is compacted, so the record could replace a newer record with its key. To check that, you need {acl}.",
+        };
+
+    /// <summary>Returns null if the topic is not compacted, or if the operator may not read it.</summary>
     private async Task<Dictionary<string, long>?> FindUnfinishedAsync(TopicPartition source)
     {
+        if (!_isCompacted.TryGetValue(source.Topic, out var isCompacted))
+            _isCompacted[source.Topic] = isCompacted = await IsCompactedAsync(source.Topic);
         try
         {
-            if (_isCompacted.TryAdd(source.Topic, false))
-            {
-                var configs = await client.Admin.DescribeTopicConfigAsync(source.Topic, run.Token);
-                var policy = configs.GetValueOrDefault(TopicConfigs.CleanupPolicy).Value;
-                _isCompacted[source.Topic] = TopicConfigs.ParseCleanupPolicy(policy).HasFlag(CleanupPolicy.Compact);
-            }
-
-            return _isCompacted[source.Topic] ? await ReadKeysAsync(source) : null;
+            return isCompacted ? await ReadKeysAsync(source) : null;
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.TopicAuthorizationFailed)
         {
-            if (_isCompacted[source.Topic])
-                _unreadable.Add(source.Topic);
-            else
-                run.Terminal.WriteLines(
-                    $"Warning: without DescribeConfigs on topic {source.Topic}, its cleanup.policy is unknown. If it is compacted, these records can replace newer records."
-                );
+            _unreadable.Add(source.Topic);
             return null;
+        }
+    }
+
+    private async Task<bool> IsCompactedAsync(string topic)
+    {
+        try
+        {
+            var configs = await client.Admin.DescribeTopicConfigAsync(topic, run.Token);
+            var policy = configs.GetValueOrDefault(TopicConfigs.CleanupPolicy).Value;
+            return TopicConfigs.ParseCleanupPolicy(policy).HasFlag(CleanupPolicy.Compact);
+        }
+        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.TopicAuthorizationFailed)
+        {
+            var status = await LiveStatus.ReadAsync(client.Admin, new StatusQuery(topic), run.Token);
+            if (status?.CompactedTopics is { } compacted)
+                return compacted.Contains(topic);
+            _assumedCompacted.Add(topic);
+            return true;
         }
     }
 
     private async Task<Dictionary<string, long>> ReadKeysAsync(TopicPartition source)
     {
         _positions ??= await ReadPositionsAsync();
-        var start = Math.Max(await FindAsync(Position.Earliest), _positions.GetValueOrDefault(source, long.MaxValue));
+        var position = _mayLackGroups ? 0 : _positions.GetValueOrDefault(source, long.MaxValue);
+        var start = Math.Max(await FindAsync(Position.Earliest), position);
         var end = await FindAsync(Position.End);
         Dictionary<string, long> newest = [];
         if (start >= end)
@@ -133,16 +160,37 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
 
     private async Task<Dictionary<TopicPartition, long>> ReadPositionsAsync()
     {
+        _mayLackGroups = !await ListsAllGroupsAsync();
         Dictionary<TopicPartition, long> lowest = [];
-        foreach (var listed in await ClusterQueries.ListGroupsAsync(run, client.Admin))
+        try
         {
-            var reader = new GroupDescription { GroupId = listed.GroupId, IsShareGroup = listed.Type == "share" };
-            if (!reader.IsShareGroup && reader.GroupId != group)
-                continue;
-            foreach (var (partition, position) in await new GroupPositions(client.Admin, reader, run.Token).ListAsync())
-                lowest[partition] = Math.Min(position?.Offset ?? 0, lowest.GetValueOrDefault(partition, long.MaxValue));
+            foreach (var listed in await ClusterQueries.ListGroupsAsync(run, client.Admin))
+            {
+                var reader = new GroupDescription { GroupId = listed.GroupId, IsShareGroup = listed.Type == "share" };
+                if (!reader.IsShareGroup && reader.GroupId != group)
+                    continue;
+                foreach (var (name, position) in await new GroupPositions(client.Admin, reader, run.Token).ListAsync())
+                    lowest[name] = Math.Min(position?.Offset ?? 0, lowest.GetValueOrDefault(name, long.MaxValue));
+            }
+        }
+        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupAuthorizationFailed)
+        {
+            _mayLackGroups = true;
         }
 
         return lowest;
+    }
+
+    /// <summary>Without Describe on the cluster, ListGroups silently omits groups.</summary>
+    private async Task<bool> ListsAllGroupsAsync()
+    {
+        var calls = new AdminCalls(client.Core);
+        var cluster = await calls.ReadAnyAsync<DescribeClusterRequest, DescribeClusterResponse>(
+            calls.NewDeadline("Describing the cluster"),
+            new DescribeClusterRequest { IncludeClusterAuthorizedOperations = true },
+            static response => AdminCalls.ProblemOf(response.ErrorCode, response.ErrorMessage),
+            run.Token
+        );
+        return !OperationBits.Deny(cluster.ClusterAuthorizedOperations, AclOperation.Describe);
     }
 }
