@@ -17,7 +17,11 @@ internal sealed class BrokerApiVersions
 
     /// <summary>Creates the request for a broker's API versions and features.</summary>
     internal static ApiVersionsRequest NewRequest() =>
-        new() { ClientSoftwareName = "raftlog-dotnet", ClientSoftwareVersion = ConnectionServices.Version };
+        new()
+        {
+            ClientSoftwareName = ApiVersionsRequest.RaftLogClientName,
+            ClientSoftwareVersion = ConnectionServices.Version,
+        };
 
     /// <summary>Returns true if a feature is finalized at the given level or higher (KIP-584).</summary>
     internal bool HasFeature(string name, short level = 1) => _features.GetValueOrDefault(name) >= level;

@@ -11,6 +11,9 @@ namespace RaftLog.Protocol.Messages;
 [KafkaMessage(ApiKey.ApiVersions, MessageKind.Request, "0-4", Flexible = "3+")]
 public sealed partial class ApiVersionsRequest
 {
+    /// <summary>The <see cref="ClientSoftwareName"/> of RaftLog's .NET client.</summary>
+    public const string RaftLogClientName = "raftlog-dotnet";
+
     [Field("3+", Ignorable = true)]
     public partial string ClientSoftwareName { get; set; }
 

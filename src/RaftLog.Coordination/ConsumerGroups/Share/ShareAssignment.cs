@@ -16,8 +16,6 @@ internal sealed class ShareAssignment
     /// <summary>The pairs of member and partition per topic. Each pair costs an attempt in every idle fetch.</summary>
     private const int PairsMax = 4096;
 
-    private const string OwnClient = "raftlog-dotnet";
-
     private readonly Deal _fewest = new();
     private readonly Deal _most = new();
 
@@ -61,7 +59,9 @@ internal sealed class ShareAssignment
     /// </summary>
     /// <param name="software">The member's client library; null if unknown.</param>
     internal PartitionSet Of(string memberId, string? software) =>
-        PartitionSet.Of(_fewest.Of(memberId).Concat(software == OwnClient ? _most.Of(memberId) : []));
+        PartitionSet.Of(
+            _fewest.Of(memberId).Concat(software == ApiVersionsRequest.RaftLogClientName ? _most.Of(memberId) : [])
+        );
 
     private sealed class Deal
     {

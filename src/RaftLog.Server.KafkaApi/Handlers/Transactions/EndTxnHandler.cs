@@ -13,8 +13,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 /// <remarks>
 /// Responds once the commit or abort decision is committed; markers are written afterwards (KP-45). v2 adds
 /// PRODUCER_FENCED; v3 is flexible; v4 adds TRANSACTION_ABORTABLE; v5 adds transaction protocol v2 (KIP-890).
-/// Divergences from Kafka: a retry succeeds while markers are still being written. In v5, committing a timed-out
-/// transaction returns TRANSACTION_ABORTABLE, so the producer can recover.
+/// Divergences from Kafka: a retry succeeds while markers are still being written. In v5, RaftLog's client gets
+/// TRANSACTION_ABORTABLE for the commit of a timed-out transaction, so that its producer can continue.
 /// </remarks>
 internal sealed class EndTxnHandler(
     IAuthorizer authorizer,
@@ -44,6 +44,11 @@ internal sealed class EndTxnHandler(
                 ? Producers.DecideAsync(cluster, transactions, end)
                 : transactions.Coordinator.DecideAsync(end)
         );
+
+        // Kafka Streams recovers from PRODUCER_FENCED, but not from TRANSACTION_ABORTABLE (KAFKA-20785).
+        var isOwnClient = context.Client.Software?.Name == ApiVersionsRequest.RaftLogClientName;
+        if (error == ErrorCode.TransactionAbortable && !isOwnClient)
+            error = ErrorCode.ProducerFenced;
         if (error != ErrorCode.None)
             return BuildErrorResponse(context, request, error);
         return end.IsProtocolV2

@@ -147,6 +147,18 @@ public sealed class TransactionApiTests : IAsyncLifetime
         Assert.Equal("again", await _cluster.SettledAsync("a"));
     }
 
+    [Fact]
+    public async Task The_commit_of_a_timed_out_transaction_fences_a_Kafka_client()
+    {
+        var producer = await RawProducer.StartAsync(_cluster, isV2: true, timeoutMs: 1);
+        await producer.AddAsync("a");
+        await producer.UntilAsync(TransactionStatus.CompleteAbort);
+
+        var error = await _cluster.ErrorAsync<EndTxnResponse>(End(producer.Id, producer.Identity, commits: true), 5);
+
+        Assert.Equal(ErrorCode.ProducerFenced, error);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
