@@ -42,6 +42,10 @@ internal static class AvroSchemas
         });
     }
 
+    /// <summary>Returns a copy of an <c>enum</c> or a <c>fixed</c> in another namespace.</summary>
+    internal static Schema WithNamespace(Schema schema, string? space) =>
+        Parse([Rewrite(Print(schema), type => type["namespace"] = space ?? "")]);
+
     /// <summary>Returns the schema of the generated class with a record's name.</summary>
     /// <exception cref="InvalidDataException">The program has no such class.</exception>
     [RequiresUnreferencedCode(NeedsReflection)]

@@ -3,9 +3,9 @@ using Avro;
 namespace RaftLog.Client.SchemaRegistry;
 
 /// <summary>
-/// Adapts a writer's schema to a class. Apache.Avro cannot resolve a type that has gained or lost a logical type, or
-/// has changed between <c>string</c> and <c>bytes</c>. These changes keep the encoding, so the copy has the class's
-/// type in their place.
+/// Adapts a writer's schema to a class. Apache.Avro cannot resolve a type that has gained or lost a logical type,
+/// has changed between <c>string</c> and <c>bytes</c>, or has moved to another namespace. These changes keep the
+/// encoding, so the copy has the class's type in their place.
 /// </summary>
 internal sealed class WrittenSchema
 {
@@ -59,6 +59,8 @@ internal sealed class WrittenSchema
                         ?? records.Find(each => each.CanRead(AdaptFields(record, each)));
                 return match is null ? record : AdaptFields(record, match);
             default:
+                written = InOwnNamespace(written, branches);
+
                 // A branch with the written base type takes precedence over an earlier branch that needs a promotion.
                 var same = branches.Where(each => BaseOf(each).Tag == BaseOf(written).Tag).ToList();
                 var candidates = same.Count > 0 ? same : branches;
@@ -71,11 +73,29 @@ internal sealed class WrittenSchema
         }
     }
 
+    /// <summary>The specification matches named types by their unqualified names.</summary>
+    private Schema InOwnNamespace(Schema written, IList<Schema> branches)
+    {
+        if (BaseOf(written) is not NamedSchema named)
+            return written;
+        var namesakes = branches
+            .Select(BaseOf)
+            .OfType<NamedSchema>()
+            .Where(each => (each.Tag, each.Name) == (named.Tag, named.Name))
+            .ToList();
+        if (namesakes.Count == 0 || namesakes.Exists(each => each.Fullname == named.Fullname))
+            return written;
+        _isChanged = true;
+        return AvroSchemas.WithNamespace(written, namesakes[0].Namespace);
+    }
+
     private RecordSchema AdaptFields(RecordSchema written, RecordSchema own)
     {
         if (_copies.TryGetValue((written.Fullname, own.Fullname), out var copy))
             return copy;
-        _copies[(written.Fullname, own.Fullname)] = copy = RecordSchema.Create(written.Name, [], written.Namespace);
+        var space = written.Name == own.Name ? own.Namespace : written.Namespace;
+        _isChanged |= space != written.Namespace;
+        _copies[(written.Fullname, own.Fullname)] = copy = RecordSchema.Create(written.Name, [], space);
         copy.Fields = written.Fields.ConvertAll(field => new Field(
             own.TryGetFieldAlias(field.Name, out var target) ? Adapt(field.Schema, target.Schema) : field.Schema,
             field.Name,

@@ -189,6 +189,21 @@ public class RegisteredSchemaTests : BrokerTest
         Assert.Equal("A", read.Values.OfType<Renamed>().Single().Values[0]);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("com.example.")]
+    public async Task Avro_reads_types_that_have_moved_to_another_namespace(string space)
+    {
+        var id = await RegisterAsync("t-value", SchemaFormat.Avro, Moved.TextOf(space, "'B','A'"));
+
+        // The symbol B, 1.23, a Renamed with the name A, and a second Moved with a null.
+        var read = await DecodeAsync<Moved>(id, "00" + "007B" + "020241" + "02" + "02" + "0001" + "00" + "00");
+
+        Assert.Equal<object>([1, new AvroDecimal(1.23m)], read.Values[..2]);
+        Assert.Equal("A", Assert.IsType<Renamed>(read.Values[2]).Values[0]);
+        Assert.Equal<object?>([0, new AvroDecimal(0.01m), null, null], Assert.IsType<Moved>(read.Values[3]).Values);
+    }
+
     [Fact]
     public async Task Avro_reads_the_null_branch_of_a_top_level_union_as_null_unless_the_type_cannot_hold_it()
     {
@@ -442,6 +457,25 @@ internal sealed class Retyped : ISpecificRecord
     public void Put(int fieldPos, object fieldValue) => Values[fieldPos] = fieldValue;
 
     internal static string TextOf(string fields) => $"{{'type':'record','name':'{FullName}','fields':[{fields}]}}";
+}
+
+internal sealed class Moved : ISpecificRecord
+{
+    public Schema Schema { get; } = Schema.Parse(Quoted(TextOf($"{typeof(Moved).Namespace}.", "'A','B'")));
+
+    internal object[] Values { get; } = new object[4];
+
+    public object Get(int fieldPos) => Values[fieldPos];
+
+    public void Put(int fieldPos, object fieldValue) => Values[fieldPos] = fieldValue;
+
+    internal static string TextOf(string space, string symbols) =>
+        $"{{'type':'record','name':'{space}Moved','fields':["
+        + $"{{'name':'kind','type':{{'type':'enum','name':'Kind','symbols':[{symbols}]}}}},"
+        + "{'name':'price','type':{'type':'fixed','name':'Cents','size':2,'logicalType':'decimal','precision':4,'scale':2}},"
+        + "{'name':'part','type':['null',{'type':'record','name':'Renamed','fields':[{'name':'name','type':'string'}]},"
+        + "{'type':'record','name':'Other','fields':[]}]},"
+        + "{'name':'next','type':['null','Moved']}]}";
 }
 
 internal abstract record DecimalRecord : ISpecificRecord
