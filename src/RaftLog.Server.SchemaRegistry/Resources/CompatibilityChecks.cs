@@ -43,7 +43,7 @@ internal static class CompatibilityChecks
         var (direction, isTransitive) = (level.Split('_')[0], level.Contains('_'));
         var earlier = (
             settings.CompatibilityGroup is { Length: > 0 } property
-                ? versions.Intersect(GroupOf(call, schema.Stored, property))
+                ? versions.Intersect(new CompatibilityGroups(call.Image, call.Subject, property).With(schema.Stored))
                 : versions
         ).Reverse();
         foreach (var key in isTransitive ? earlier : earlier.Take(1))
@@ -69,22 +69,6 @@ internal static class CompatibilityChecks
                 ),
             ];
         }
-    }
-
-    /// <summary>
-    /// Lists the versions in a schema's compatibility group. A schema without metadata continues the group of the
-    /// version before it, as in Confluent's registry, where it inherits that version's metadata.
-    /// </summary>
-    private static IEnumerable<SubjectVersion> GroupOf(RegistryCall call, StoredSchema schema, string property)
-    {
-        List<(SubjectVersion Key, string? Group)> versions = [];
-        string? latest = null;
-        foreach (var key in call.Image.VersionsOf(call.Subject))
-            versions.Add((key, latest = Next(call.Image.SchemaOf(key))));
-        var group = Next(schema);
-        return versions.Where(each => each.Group == group).Select(static each => each.Key);
-
-        string? Next(StoredSchema next) => next.Metadata is null ? latest : SubmittedSchema.PropertyOf(next, property);
     }
 
     private static async Task<RegistryResponse> CheckAsync(RegistryCall call, IEnumerable<SubjectVersion> versions)

@@ -79,14 +79,19 @@ internal static class SubjectChanges
         return RegistryResponse.Of(new JsonArray([.. versions]));
     }
 
-    internal static async Task<RegistryResponse> DeleteVersionAsync(RegistryCall call) =>
-        RegistryResponse.Of(
-            (
-                await DeleteAsync(call, (image, isPermanent) =>
-                    SchemaDecisions.DeleteVersion(image, call.Version, isPermanent)
-                )
-            )[0]
-        );
+    internal static async Task<RegistryResponse> DeleteVersionAsync(RegistryCall call)
+    {
+        var versions = await DeleteAsync(call, (image, isPermanent) =>
+        {
+            var decision = SchemaDecisions.DeleteVersion(image, call.Version, isPermanent);
+            if (image.EffectiveSettings(call.Subject).CompatibilityGroup is { Length: > 0 } property)
+                new CompatibilityGroups(image, call.Subject, property).RequireDeletable(
+                    new(call.Subject, decision.Result[0])
+                );
+            return decision;
+        });
+        return RegistryResponse.Of(versions[0]);
+    }
 
     /// <summary>
     /// Returns the reordered matches, unless the latest version is one and can get a correct successor. An unchanged
