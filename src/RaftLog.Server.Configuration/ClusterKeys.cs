@@ -81,7 +81,7 @@ internal static class ClusterKeys
                 new Duration(TimeSpan.Zero, TimeSpan.FromHours(1)),
                 o => o.PreferredLeaderDelay,
                 (o, v) => o.PreferredLeaderDelay = v,
-                "How long a broker must run without a restart or missed heartbeats before this broker returns its preferred leaderships to it, and before the balancer gives it replicas. ElectLeaders and reassignments do not wait for this."
+                "How long a broker must run without a restart or missed heartbeats before this broker returns its preferred leaderships to it, and before the balancer gives it replicas. For leaderships it doubles, up to 32 times its value, whenever that broker misses heartbeats again soon after the delay. ElectLeaders and reassignments do not wait for this."
             ),
         ];
 

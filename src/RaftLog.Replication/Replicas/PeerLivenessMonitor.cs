@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
@@ -22,7 +21,7 @@ internal sealed class PeerLivenessMonitor
     private readonly Dictionary<RaftGroupId, Action<WakeCause>> _quiesced = [];
     private readonly Dictionary<NodeId, long> _disconnectedSince = [];
     private readonly Dictionary<NodeId, Guid> _incarnations = [];
-    private readonly ConcurrentDictionary<NodeId, long> _stableAtTick = [];
+    private readonly StabilityDelays _stability;
     private readonly List<(NodeId To, QuiesceDigest Digest)> _heartbeats = [];
     private NodeId[] _peers = [];
     private NodeId[] _alive = [];
@@ -34,6 +33,7 @@ internal sealed class PeerLivenessMonitor
     {
         _transport = transport;
         _options = options;
+        _stability = new((long)(options.PreferredLeaderDelay / options.TickInterval));
         _groups = new QuiescedGroups(
             new QuiescenceOptions
             {
@@ -83,14 +83,12 @@ internal sealed class PeerLivenessMonitor
 
     /// <summary>
     /// True when the broker is alive, and has not restarted, returned or recovered from a slow disk within
-    /// <see cref="ReplicationOptions.PreferredLeaderDelay"/>.
+    /// its <see cref="StabilityDelays">delay</see>.
     /// </summary>
-    internal bool IsStable(NodeId broker) =>
-        IsAlive(broker) && Volatile.Read(ref _now) >= _stableAtTick.GetValueOrDefault(broker);
+    internal bool IsStable(NodeId broker) => IsAlive(broker) && _stability.HasPassed(broker, Volatile.Read(ref _now));
 
     /// <summary>Makes <see cref="IsStable"/> false until the delay has passed again.</summary>
-    internal void RestartStabilityDelay(NodeId peer) =>
-        _stableAtTick[peer] = Volatile.Read(ref _now) + (long)(_options.PreferredLeaderDelay / _options.TickInterval);
+    internal void RestartStabilityDelay(NodeId peer) => _stability.Restart(peer, Volatile.Read(ref _now));
 
     /// <summary>True if a live peer has a backlog of this broker's messages.</summary>
     internal bool IsAnyPeerBacklogged() => Array.Exists(Volatile.Read(ref _alive), _transport.IsBacklogged);
@@ -150,7 +148,7 @@ internal sealed class PeerLivenessMonitor
             if (isRestarted)
             {
                 lost = [from];
-                RestartStabilityDelay(from);
+                _stability.OnRestarted(from, _now);
             }
 
             _incarnations[from] = incarnation;
@@ -232,7 +230,10 @@ internal sealed class PeerLivenessMonitor
             var was = Array.IndexOf(before, peer) >= 0;
             isSame &= was == isAlive;
             if (was && !isAlive)
+            {
                 (lost ??= []).Add(peer);
+                _stability.OnLost(peer, _now);
+            }
 
             // A peer that responds right after this broker starts is assumed to have been running already, so it needs
             // no stability delay.

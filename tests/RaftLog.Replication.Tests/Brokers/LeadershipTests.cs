@@ -195,6 +195,34 @@ public sealed class LeadershipTests
         cluster.RunUntil(() => cluster.Leader() == cluster[1], 16_000, "led by the preferred replica");
     }
 
+    [Fact]
+    public void A_broker_that_fails_whenever_it_leads_waits_longer_each_time_until_it_restarts()
+    {
+        using var cluster = WithPreferredBrokerJustRestarted();
+        var delay = cluster.Options.PreferredLeaderDelay;
+        AwaitPreferred(withinMs: 16_000);
+
+        foreach (var factor in (int[])[2, 4])
+        {
+            cluster.CutBoth(1, 2);
+            cluster.CutBoth(1, 3);
+            cluster.Run(3000);
+            cluster.Heal();
+            cluster.Run((delay * factor) - TimeSpan.FromSeconds(1));
+            Assert.NotEqual(cluster[1], cluster.Leader());
+            AwaitPreferred(withinMs: 8000);
+        }
+
+        cluster[1].Kill(isNoticed: true);
+        cluster.Run(3000);
+        cluster[1].Start();
+        Prefer(cluster, 1);
+        AwaitPreferred(withinMs: 17_000);
+
+        void AwaitPreferred(int withinMs) =>
+            cluster.RunUntil(() => cluster.Leader() == cluster[1], withinMs, "led by the preferred replica");
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
