@@ -177,6 +177,8 @@ check "the pod options reach the pod" query pod \
     and (spec.template.metadata | .labels.team == "data" and .annotations["prometheus.io/scrape"] == "false")
     and container.env[-1].name == "AWS_REGION" and container.envFrom[0].configMapRef.name == "proxy"
     and pod.volumes[-1].name == "trust" and container.volumeMounts[-1].mountPath == "/etc/trust"'
+check "the cluster autoscaler may not evict a broker" query pod \
+  'spec.template.metadata.annotations["cluster-autoscaler.kubernetes.io/safe-to-evict"] == "false"'
 check "an assigned user is left to the platform" query assigned 'pod.securityContext | .runAsNonRoot and .runAsUser == null and .fsGroup == null'
 check "added listeners are in both Services, and open to the Kafka clients" query listeners \
   '[kind("Service") | select([.spec.ports[].port] | contains([9095, 9096])).metadata.name] == ["raftlog-brokers", "raftlog"]

@@ -3,9 +3,9 @@
 {{- $scheme := include "raftlog.scheme" . }}
 {{- $secrets := include "raftlog.secrets" . | fromJson }}
 {{- $labels := include "raftlog.standardLabels" . }}
-{{- $annotations := dict }}
+{{- $annotations := dict "cluster-autoscaler.kubernetes.io/safe-to-evict" "false" }}
 {{- if not (or .Values.tls.secret .Values.podMonitor.enabled) }}
-  {{- $annotations = dict "prometheus.io/scrape" "true" "prometheus.io/port" "9644" }}
+  {{- $annotations = merge $annotations (dict "prometheus.io/scrape" "true" "prometheus.io/port" "9644") }}
 {{- end }}
 {{- $wait := printf `until curl -ksf -m 5 %s://localhost:9644/restartz || [ $? = 7 ] || [ "$(curl -ks -m 5 %s://localhost:9644/startupz)" = starting ] || [ -e /tmp/stop ]; do sleep 1; done` $scheme $scheme }}
 {{- $gracePeriod := 31536000 }}
