@@ -90,7 +90,7 @@ internal sealed class ReassignmentRunner
     /// <param name="run">The current invocation.</param>
     /// <param name="admin">The cluster's admin client.</param>
     /// <param name="earlier">Partitions whose earlier reassignments are also awaited.</param>
-    /// <exception cref="CliException">Another client cancelled or changed a reassignment.</exception>
+    /// <exception cref="CliException">The balancer or another client changed a reassignment.</exception>
     internal async Task RunAsync(Invocation run, AdminClient admin, IEnumerable<TopicPartition> earlier)
     {
         var witnesses = Reassignments.ToDictionary(static move => move.Partition, static move => move.Witness);
@@ -120,12 +120,7 @@ internal sealed class ReassignmentRunner
         )
         {
             if (Stopwatch.GetElapsedTime(ended) > MetadataPropagationTimeout)
-                throw new CliException(
-                    ExitCode.Conflict,
-                    $"Partition {misplaced} is not on its target brokers.",
-                    "Another client cancelled or changed its reassignment.",
-                    "Run the command again."
-                );
+                throw await ExplainAsync(misplaced, admin, run.Token);
             await Task.Delay(PollInterval, run.Token);
         }
     }
@@ -155,6 +150,22 @@ internal sealed class ReassignmentRunner
         }
 
         return null;
+    }
+
+    private static async Task<CliException> ExplainAsync(
+        TopicPartition misplaced,
+        AdminClient admin,
+        CancellationToken ct
+    )
+    {
+        var status = await LiveStatus.ReadAsync(admin, new StatusQuery(misplaced.Topic, Brokers: true), ct);
+        var (reason, advice) = status?.BalancerSettings is { IsEnabled: true }
+            ? (
+                "The balancer is enabled, and moves replicas that are uneven or share a rack. Another client may also have changed the reassignment.",
+                "To keep a placement of your own, first run: raftlog cluster balancer disable"
+            )
+            : ("Another client cancelled or changed its reassignment.", "Run the command again.");
+        return new(ExitCode.Conflict, $"Partition {misplaced} is not on its target brokers.", reason, advice);
     }
 
     /// <summary>ListPartitionReassignments omits changes of witnesses, so this reads the live status.</summary>
