@@ -28,6 +28,8 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
         foreach (var name in wanted.Keys.Union(current.Keys))
         {
             var (user, existing) = (wanted.GetValueOrDefault(name), current.GetValueOrDefault(name)?.Mechanisms ?? []);
+            if ((user?.PasswordFile ?? user?.PasswordVariable) is not null && existing.Count > 0)
+                plan.UncomparedPasswords.Add(name);
             if (user?.Mechanisms.Except(existing).ToList() is [_, ..] added && ReadPassword(name, user) is { } password)
                 Add(ResourceAction.Create, name, added, mechanism =>
                     client.Admin.SetUserPasswordAsync(name, password, mechanism, ct: run.Token)

@@ -81,6 +81,10 @@ internal sealed class ClusterApply : Verb
                     ? $"The cluster matches {compared}."
                     : $"The cluster matches {compared}, apart from the skipped configs."
             );
+        if (plan.UncomparedPasswords.Count > 0)
+            run.Terminal.WriteInfo(
+                $"Existing passwords are neither compared nor changed ({Phrases.List(plan.UncomparedPasswords)}). To change one, use 'raftlog user passwd'."
+            );
     }
 
     private static void Reject(Invocation run, ExitCode exitCode, List<string> errors, string advice)

@@ -21,6 +21,9 @@ internal sealed class ResourcePlan(bool prunes)
     /// <summary>The configs that the cluster rejects, and that are left out.</summary>
     internal List<string> Skipped { get; } = [];
 
+    /// <summary>The existing users for which the file gives a password, which no API can compare.</summary>
+    internal List<string> UncomparedPasswords { get; } = [];
+
     /// <summary>Returns the reason that the cluster rejects a request's content, or null.</summary>
     internal static async Task<string?> FindRejectionAsync(Task validation)
     {

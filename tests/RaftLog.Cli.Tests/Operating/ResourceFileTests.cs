@@ -52,6 +52,11 @@ public class ResourceFileTests(LiveCluster shared)
         Assert.DoesNotContain("sesame", exported, StringComparison.Ordinal);
         foreach (var each in (Shell[])[shell, other])
             Assert.Empty((await each.DoAsync("cluster apply cluster.yaml -o json")).Items);
+        Assert.Contains(
+            "Existing passwords are neither compared nor changed",
+            (await other.DoAsync("cluster apply cluster.yaml")).Error,
+            StringComparison.Ordinal
+        );
         (other.Variables["RAFTLOG_SASL_USER"], other.Variables["RAFTLOG_SASL_PASSWORD"]) = ("alice", "open sesame");
         await other.DoAsync("consume orders --until end");
     }
