@@ -52,6 +52,7 @@ internal sealed class PartitionElectLeader : Verb
             ? $"every partition that has lost its {(isUnclean ? "majority" : "preferred leader")}"
             : string.Join(", ", named.Distinct());
         var row = new Row { { "type", isUnclean ? "unclean" : "preferred" } };
+        var wasNeeded = true;
         var change = new PlannedChange(
             isUnclean
                 ? $"run an unclean election for {what}, which permanently loses the records that only the lost brokers have"
@@ -59,7 +60,10 @@ internal sealed class PartitionElectLeader : Verb
             "The election is complete.",
             row,
             ElectAsync
-        );
+        )
+        {
+            OtherOutcome = () => wasNeeded ? null : "No partition needed an election.",
+        };
         await (isUnclean ? run.ConfirmAndApplyAsync(Kind, change) : run.ApplyAsync(Kind, change));
 
         async Task ElectAsync()
@@ -78,8 +82,7 @@ internal sealed class PartitionElectLeader : Verb
                 await rewinds.ReportAsync(row, "election");
             }
 
-            if (rows.Length == 0)
-                run.Terminal.WriteInfo("No partition needed an election.");
+            wasNeeded = results.Exists(static result => result.Problem?.Code != ErrorCode.ElectionNotNeeded);
             var failed = results.FindAll(static result => result.Problem is { Code: not ErrorCode.ElectionNotNeeded });
             if (failed is not [(var first, { } problem, _), ..])
                 return;

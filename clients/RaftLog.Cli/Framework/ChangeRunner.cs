@@ -54,7 +54,7 @@ internal static class ChangeRunner
             else
             {
                 change.Row.Add("status", "done");
-                run.Output.AddWithMessage(change.Row, change.SuccessMessage);
+                run.Output.AddWithMessage(change.Row, change.OtherOutcome?.Invoke() ?? change.SuccessMessage);
             }
         }
 

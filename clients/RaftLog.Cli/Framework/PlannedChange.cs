@@ -13,4 +13,7 @@ internal sealed record PlannedChange(string Plan, string SuccessMessage, Row Row
 {
     /// <summary>True if the change is safe only after all earlier changes have succeeded.</summary>
     internal bool NeedsEarlier { get; init; }
+
+    /// <summary>Called after <see cref="Apply"/>. A result replaces <see cref="SuccessMessage"/>.</summary>
+    internal Func<string?>? OtherOutcome { get; init; }
 }
