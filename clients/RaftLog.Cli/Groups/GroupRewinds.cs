@@ -53,8 +53,15 @@ internal sealed class GroupRewinds
                 })
             )
         );
-        var groups = DisplayFormat.Count(rewinds.DistinctBy(static each => each.Group).Count(), "group");
-        run.Terminal.WriteLines($"Warning: the {operation} rewinds {groups}, so some records may be processed twice.");
+        foreach (var moves in rewinds.GroupBy(static each => each.To.Value > each.From.Value))
+        {
+            var groups = DisplayFormat.Count(moves.DistinctBy(static each => each.Group).Count(), "group");
+            run.Terminal.WriteLines(
+                moves.Key
+                    ? $"Warning: the {operation} moves {groups} forward, because the records in between are not restored."
+                    : $"Warning: the {operation} rewinds {groups}, so some records may be processed twice."
+            );
+        }
     }
 
     /// <summary>Compares the offsets after the operation.</summary>

@@ -278,6 +278,7 @@ public class ClusterRestoreTests
 
         Assert.Equal([2, 2, 2], (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct)).Values);
         Assert.Contains("they were trimmed", outcome.Out + outcome.Error, StringComparison.Ordinal);
+        Assert.Contains("moves 1 group forward", outcome.Error, StringComparison.Ordinal);
     }
 
     [Fact]
