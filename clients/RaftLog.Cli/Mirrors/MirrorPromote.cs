@@ -244,7 +244,12 @@ internal sealed class MirrorPromote : Verb
                 "",
                 .. Table.Format(rows, isWide: true),
             ]);
-        run.Output.ItemWithMessage("MirrorPromotion", row, [.. lines, .. LinesOf(run, receipt.Problems)]);
+
+        // A forced promotion overrides the errors, so the text must not suggest that it has failed.
+        var problems = receipt.Problems.Select(each =>
+            request.Force && each.Severity == Severity.Error ? each with { Severity = Severity.Warning } : each
+        );
+        run.Output.ItemWithMessage("MirrorPromotion", row, [.. lines, .. LinesOf(run, problems)]);
     }
 
     private sealed record Report(List<Row> Losses, bool IsRepeated);
