@@ -11,8 +11,8 @@ internal sealed class TopicDiscardCorrupt : Verb
     private const string Kind = "CorruptRangeDiscard";
 
     private const string MarkerWarning =
-        "A discarded batch may have been a transaction marker. Without its marker, a transaction stays open, "
-        + "or is committed or aborted together with its producer's next transaction.";
+        "A discarded batch may have been a transaction marker. So the transactions that were open at a range's start "
+        + "are aborted in this partition, even if they were committed.";
 
     private const int ListingsMax = 5;
 
@@ -74,9 +74,7 @@ internal sealed class TopicDiscardCorrupt : Verb
         }
 
         if (records > 0)
-            run.Terminal.WriteLines(
-                run.WithConnectionFlags($"Warning: {MarkerWarning} Check afterwards: raftlog txn list --topic {topic}")
-            );
+            run.Terminal.WriteLines($"Warning: {MarkerWarning}");
         var what = $"{ranges} of {name} with up to {DisplayFormat.Count(records, "record")}";
         var discard = new CorruptRangeDiscard([.. list.Ranges.Select(OffsetRange.Of)]);
         await run.ConfirmAndApplyAtAsync(
