@@ -135,6 +135,7 @@ internal sealed class BrokerService(
                 _logger,
                 ReadyLine.AdminUrl(broker.AdminEndpoint, options.Admin.Tls.Certificate is not null)
             );
-        Log.FirstStartTryIt(_logger, kafka);
+        if (options.Listeners[0].Security == ListenerSecurity.Plaintext)
+            Log.FirstStartTryIt(_logger, kafka);
     }
 }

@@ -7,7 +7,7 @@ namespace RaftLog.Server.Observability;
 public static class ReadyLine
 {
     /// <summary>
-    /// <c>RaftLog is ready: kafka=localhost:9092 admin=http://localhost:9644 node=1 version=0.3.0 startup=0.41s</c>
+    /// <c>RaftLog is ready: kafka=localhost:9092 admin=http://localhost:9644 node=1 version=0.4.0 startup=0.41s</c>
     /// </summary>
     /// <param name="kafka">The listeners' bound endpoints in configuration order. They are joined by commas.</param>
     /// <param name="admin">The bound admin endpoint. Null prints <c>admin=none</c>.</param>
@@ -35,7 +35,7 @@ public static class ReadyLine
         (isEncrypted ? "https://" : "http://") + Reachable(endPoint);
 
     /// <summary>
-    /// Returns the <c>host:port</c> for connecting from this machine. Loopback and wildcard addresses become
+    /// Returns the <c>host:port</c> for connecting from this machine. Wildcard addresses, 127.0.0.1 and ::1 become
     /// <c>localhost</c>.
     /// </summary>
     public static string Reachable(EndPoint endPoint) =>
@@ -51,5 +51,8 @@ public static class ReadyLine
         };
 
     private static bool IsLocal(IPAddress address) =>
-        IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+        address.Equals(IPAddress.Loopback)
+        || address.Equals(IPAddress.IPv6Loopback)
+        || address.Equals(IPAddress.Any)
+        || address.Equals(IPAddress.IPv6Any);
 }

@@ -20,11 +20,12 @@ public class ReadyLineTests
     [Fact]
     public void Several_listeners_are_a_list_of_bootstrap_servers() =>
         Assert.StartsWith(
-            "RaftLog is ready: kafka=localhost:9092,10.0.0.7:19092,localhost:7,[fe80::1]:8 admin=none node=12 ",
+            "RaftLog is ready: kafka=localhost:9092,10.0.0.7:19092,127.0.0.2:6,localhost:7,[fe80::1]:8 admin=none node=12 ",
             ReadyLine.Format(
                 [
                     new IPEndPoint(IPAddress.Any, 9092),
                     IPEndPoint.Parse("10.0.0.7:19092"),
+                    IPEndPoint.Parse("127.0.0.2:6"),
                     new IPEndPoint(IPAddress.IPv6Loopback, 7),
                     IPEndPoint.Parse("[fe80::1]:8"),
                 ],
