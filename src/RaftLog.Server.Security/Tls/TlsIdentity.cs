@@ -106,7 +106,7 @@ internal sealed class TlsIdentity : IDisposable
             _logger,
             _files.Audience,
             renewed.Local.TargetCertificate.Subject,
-            renewed.Local.TargetCertificate.NotAfter
+            renewed.Local.TargetCertificate.NotAfter.ToUniversalTime()
         );
     }
 

@@ -11,7 +11,7 @@ internal static partial class TlsLog
     [LoggerMessage(
         4024,
         LogLevel.Information,
-        "Reloaded the TLS certificate for {Others}: new connections use {Subject}, valid until {Until}"
+        "Reloaded the TLS certificate for {Others}: new connections use {Subject}, valid until {Until:u}"
     )]
     internal static partial void CertificateRenewed(ILogger logger, string others, string subject, DateTime until);
 
