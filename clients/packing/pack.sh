@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the release packages (docs/operating/installing.md) and their SHA256SUMS.
-#   clients/packing/pack.sh [--arm64] [--broker FILE] [--cli FILE] FOLDER [archive] [deb] [image] [tool]
-# The default is all four kinds. --broker and --cli reuse executables from `dotnet publish`; otherwise this script publishes them.
+#   clients/packing/pack.sh [--arm64] [--broker FILE] [--cli FILE] FOLDER [archive] [deb] [image] [tool] [libraries] [chart]
+# The default is all kinds. --broker and --cli reuse executables from `dotnet publish`; otherwise this script publishes them.
 # --arm64 cross-compiles on x64, and supports only archive and deb.
 set -euo pipefail
 packing=$(cd "$(dirname "$0")" && pwd)
@@ -22,14 +22,14 @@ while [[ ${1:-} == --* ]]; do
   [[ -f ${2:-} && -x $2 ]] || refuse "$1 needs an executable, and '${2:-}' is none"
   shift 2
 done
-[ $# -gt 0 ] || refuse "name the folder for the packages: pack.sh [--arm64] [--broker FILE] [--cli FILE] FOLDER [archive] [deb] [image] [tool]"
+[ $# -gt 0 ] || refuse "name the folder for the packages: pack.sh [--arm64] [--broker FILE] [--cli FILE] FOLDER [archive] [deb] [image] [tool] [libraries] [chart]"
 out=$(realpath -m "$1")
 shift
 
-kinds=(archive deb image tool) crossing=""
+kinds=(archive deb image tool libraries chart) crossing=""
 case $(uname -sm):$wants_arm64 in
   "Linux x86_64:") runtime=linux-x64 architecture=amd64 machine=X86-64 ;;
-  # The image uses this machine's libraries, and the tool is architecture-independent.
+  # The image uses this machine's libraries, and the other kinds are architecture-independent.
   "Linux x86_64:yes") runtime=linux-arm64 architecture=arm64 machine=AArch64 kinds=(archive deb) crossing=yes ;;
   "Linux aarch64:"*) runtime=linux-arm64 architecture=arm64 machine=AArch64 ;;
   *) refuse "packages are made on Linux, for x64 or arm64, and this is $(uname -sm)" ;;
@@ -149,7 +149,16 @@ make_tool() {
     -p:CustomAfterMicrosoftCommonTargets="$packing/notices/Tool.targets" -p:ThirdPartyNotices="$work/tool/THIRD-PARTY-NOTICES.txt"
 }
 
+make_libraries() {
+  dotnet pack "$repository/RaftLog.sln" -c Release -o "$work/libraries" -v q
+  # This copy of the tool lacks the third-party notices.
+  rm "$work/libraries"/RaftLog.Cli.*
+  mv "$work/libraries"/* "$out"
+}
+
+make_chart() { tarball "$repository/docs/deploy/helm" raftlog | gzip -n >"$out/raftlog-$version.tgz"; }
+
 for kind; do "make_$kind"; done
 cd "$out"
 shopt -s nullglob
-sha256sum raftlog[-_]* RaftLog.Cli.* | tee SHA256SUMS
+sha256sum raftlog[-_]* RaftLog.* | tee SHA256SUMS

@@ -16,7 +16,10 @@ fi
 check "the packages are made" bash "$repository/clients/packing/pack.sh" --broker "$broker" --cli "$cli" "$packages"
 exit_if_failed
 cd "$packages" || exit 1
-check "SHA256SUMS has the sums of all four" test "$(sha256sum --check SHA256SUMS | grep -c ': OK$')" -eq 4
+check "SHA256SUMS has the sum of every package" diff <(sha256sum --check SHA256SUMS | sed 's/: OK$//' | sort) <(find . -type f ! -name SHA256SUMS -printf '%P\n' | sort)
+version=$("$broker" --version | grep -oE '[0-9]+\.[0-9]+\.[0-9]+[^ +]*' | head -1)
+check "the client's package has the broker's version" test -f "RaftLog.Client.$version.nupkg"
+check "so has the chart" grep -qx "appVersion: \"$version\"" <(tar -xOf "raftlog-$version.tgz" raftlog/Chart.yaml)
 cd "$work" || exit 1
 # Keep the user's profiles and environment variables from redirecting the CLI.
 export XDG_CONFIG_HOME=$work/settings
@@ -187,7 +190,7 @@ for name, value in yaml.safe_load(sys.stdin)["services"][sys.argv[1]]["environme
 
 archive
 tool
-RAFTLOG_CHROMIUM=$chromium include "the first minute" bash "$repository/tests/programs/first-minute.sh" "$packages"/*.{deb,tar.gz,nupkg}
+RAFTLOG_CHROMIUM=$chromium include "the first minute" bash "$repository/tests/programs/first-minute.sh" "$packages"/{*.deb,*.tar.gz,RaftLog.Cli.*.nupkg}
 if [ "$(id -u)" -eq 0 ]; then deb; else skip "deb" "needs root"; fi
 if [ "$(id -u)" -ne 0 ] || ! unshare --net --mount sh -c "ip link add project type bridge && mount -t proc proc '$packages'" 2>/dev/null; then
   skip "image" "needs root, namespaces and ip"
