@@ -52,7 +52,7 @@ internal sealed record FaultCounts
             PowerCuts = 30,
         };
 
-    /// <summary>The gate's run, and the full tier's with one or two replicas.</summary>
+    /// <summary>The full tier's run with one or two replicas.</summary>
     internal static FaultCounts Brief { get; } =
         new()
         {
