@@ -109,7 +109,11 @@ spec:
   template:
     metadata:
       labels: { app: raftlog, app.kubernetes.io/name: raftlog, app.kubernetes.io/instance: raftlog, app.kubernetes.io/component: broker }
-      annotations: { prometheus.io/scrape: "true", prometheus.io/port: "9644" }
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "9644"
+        # The cluster autoscaler would end preStop's wait after 10 minutes.
+        cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
     spec:
       # One year, so that preStop does not give up. After a shorter limit, the broker stops even if partitions go offline.
       # Add 30 s to such a limit: after SIGTERM, the broker transfers its leaderships and drains.
@@ -146,7 +150,7 @@ spec:
             matchLabels: { app: raftlog }
       containers:
         - name: broker
-          image: registry.example.com/raftlog:0.3.0
+          image: registry.example.com/raftlog:0.4.0
           command: [/usr/local/bin/raftlog-broker, --config, /etc/raftlog/broker.yaml]
           # The memory limit is the broker's budget (docs/operating/limits.md). A CPU limit would delay Raft heartbeats.
           resources:
