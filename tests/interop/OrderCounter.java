@@ -1,9 +1,15 @@
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.KeyValue;
@@ -13,6 +19,7 @@ import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.KStream;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.processor.StateRestoreListener;
+import org.apache.kafka.streams.processor.internals.DefaultKafkaClientSupplier;
 import org.apache.kafka.streams.state.Stores;
 
 /**
@@ -21,11 +28,12 @@ import org.apache.kafka.streams.state.Stores;
  * <p>A record of the topic "orders" has an order as its key and a customer as its value. For each of them, the topic
  * "counts" gets one update: the customer as its key, and "COUNT ORDER" as its value.
  *
- * <pre>java OrderCounter BOOTSTRAP STATE_DIR PAUSE_FILE</pre>
+ * <pre>java OrderCounter BOOTSTRAP STATE_DIR PAUSE_FILE COMMIT_FIFO</pre>
  */
 public final class OrderCounter {
     public static void main(String[] arguments) throws InterruptedException {
-        KafkaStreams streams = new KafkaStreams(topology(Path.of(arguments[2])), config(arguments[0], arguments[1]));
+        KafkaStreams streams = new KafkaStreams(
+            topology(Path.of(arguments[2])), config(arguments[0], arguments[1]), new LateCommits(Path.of(arguments[3])));
         CountDownLatch failed = new CountDownLatch(1);
         streams.setStateListener((state, previous) -> {
             System.out.println("state " + state);
@@ -84,6 +92,39 @@ public final class OrderCounter {
         // transaction. The default of 10 s would also expire for live instances on a busy machine.
         config.put("producer.transaction.timeout.ms", 30_000);
         return config;
+    }
+
+    /** If the FIFO exists, delays one commit until a writer has closed the FIFO. */
+    private static final class LateCommits extends DefaultKafkaClientSupplier {
+        private final Path fifo;
+
+        LateCommits(Path fifo) {
+            this.fifo = fifo;
+        }
+
+        @Override
+        public Producer<byte[], byte[]> getProducer(Map<String, Object> config) {
+            return new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer()) {
+                @Override
+                public void commitTransaction() {
+                    if (Files.exists(fifo)) {
+                        flush();
+                        System.out.println("delaying a commit");
+                        awaitWriter();
+                    }
+                    super.commitTransaction();
+                }
+            };
+        }
+
+        private void awaitWriter() {
+            try {
+                Files.readAllBytes(fifo);
+                Files.delete(fifo);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
     }
 
     private static final class RestoreReporter implements StateRestoreListener {

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Tests exactly-once processing with Kafka Streams. Two instances of OrderCounter.java run against three brokers. While
-# input flows, one instance is killed inside a transaction and loses its state, and then each broker is killed in turn.
+# input flows, one instance commits too late, the other is killed inside a transaction and loses its state, and then
+# each broker is killed in turn.
 #   tests/interop/streams.sh BROKER
 # RAFTLOG_KAFKA names a folder with Kafka's jars in libs/, and RAFTLOG_KAFKA_STREAMS a folder with the jars of
 # kafka-streams and rocksdbjni. Needs a JDK 17 or newer, and kcat.
@@ -21,7 +22,7 @@ create_topic() { topics --create --topic "$1" --partitions 6 --replication-facto
 # launch_instance NAME: RocksDB unpacks its library into java.io.tmpdir, and a killed JVM leaves it there.
 launch_instance() {
   launch "$1" java -Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.io.tmpdir="$work" -cp "$classpath" \
-    OrderCounter "$bootstrap" "$work/$1.state" "$work/$1.pause"
+    OrderCounter "$bootstrap" "$work/$1.state" "$work/$1.pause" "$work/$1.commit"
 }
 
 # Prints "ORDER:CUSTOMER" up to 200 times a second, while the file `flowing` exists.
@@ -57,6 +58,12 @@ has_internal_topics() {
 
 # updates_of ORDER ISOLATION: prints how many updates the order has.
 updates_of() { read_updates "$2" && awk -v order="$1" '$3 == order { n++ } END { print n + 0 }' "$work/$2"; }
+
+commits_after_the_timeout() {
+  mkfifo "$work/second.commit"
+  await_line second '^delaying a commit' || return
+  within 90 grep -h 'Aborting the transaction of counter.*timed out' "$work"/broker-?.log && : >"$work/second.commit"
+}
 
 paused_order=none
 crashes_inside_a_transaction() {
@@ -101,6 +108,9 @@ launch input produce_orders
 check "two instances count orders in RocksDB stores" both_process
 exit_if_failed
 check "the repartition topic and the changelog have three replicas" has_internal_topics
+check "an instance commits a transaction that has timed out" commits_after_the_timeout
+check "processing continues after the late commit" catches_up
+exit_if_failed
 check "an instance is killed inside a transaction that has written an update" crashes_inside_a_transaction
 check "without its state directory, the instance restores its stores from the changelog" restores_its_state
 check "processing continues after the instance's restart" catches_up
