@@ -2,7 +2,7 @@ namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>
 /// A shard's FIFO queue of operations. The thread that finds the shard free drains the mailbox; other threads only
-/// enqueue (docs/internals/group-coordinator.md, The shell).
+/// enqueue (docs/internals/group-coordinator.md, The coordinator runtime).
 /// </summary>
 /// <remarks>
 /// The queue needs no limit, because it holds only the in-flight requests of each connection, plus the shard's own

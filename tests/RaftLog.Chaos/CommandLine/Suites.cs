@@ -13,7 +13,7 @@ using static RaftLog.Chaos.CommandLine.Flags;
 
 namespace RaftLog.Chaos.CommandLine;
 
-/// <summary>Every suite, in the order of docs/internals/testing/chaos.md.</summary>
+/// <summary>Every suite, in the order of the usage text.</summary>
 internal static class Suites
 {
     private const string Runbook = "docs/operating/runbook.md";
