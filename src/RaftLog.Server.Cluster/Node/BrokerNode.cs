@@ -220,13 +220,8 @@ internal sealed class BrokerNode
     /// <exception cref="BrokerStartException">The seeds run another history of this cluster.</exception>
     internal async Task ConnectAsync(CancellationToken cancellationToken)
     {
-        // No other broker relies on a standalone broker's votes, so a rollback makes none of its replicas suspect.
         if (_network is null)
-        {
-            await Task.Run(() => _storage.Generation.Increment(), cancellationToken);
             return;
-        }
-
         Peers!.ConnectToSeeds();
         _network.Start(Host.Peers, Calls);
 
@@ -297,6 +292,10 @@ internal sealed class BrokerNode
     /// </summary>
     internal void StartWriting()
     {
+        // No other broker relies on a standalone broker's votes, so a rollback makes none of its replicas suspect. The
+        // increment erases the evidence of a rollback, so it waits until the directory is known to be no member's.
+        if (_network is null)
+            _storage.Generation.Increment();
         _storage.StartWriting();
         _isWriting = true;
         Host.ScheduleTrashPurge();

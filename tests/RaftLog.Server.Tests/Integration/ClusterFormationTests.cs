@@ -1,4 +1,5 @@
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
@@ -191,10 +192,11 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public async Task A_member_started_without_its_seeds_reports_it()
+    public async Task A_member_started_without_its_seeds_reports_it_and_keeps_its_generation()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         await cluster.KillAsync(2);
+        var generation = DirectoryGeneration.Load(cluster.DiskOf(2)).Current;
 
         var rejection = await Assert.ThrowsAsync<BrokerStartException>(() =>
             cluster.StartAsync(2, static options => options.Cluster.Seeds.Clear())
@@ -205,6 +207,7 @@ public sealed class ClusterFormationTests
             rejection.Message,
             StringComparison.Ordinal
         );
+        Assert.Equal(generation, DirectoryGeneration.Load(cluster.DiskOf(2)).Current);
     }
 
     [Fact]
