@@ -131,6 +131,7 @@ internal sealed class GrowthSuite(IReadOnlyList<string> broker, Verdict verdict)
         var code = await cluster.StopAsync(Leaver);
         Judge("the leaver stops in the orderly way", code == 0, $"exit code {code}");
         var response = new UnregisterBrokerResponse { ErrorCode = ErrorCode.UnknownServerError };
+        var hasTimedOut = false;
         await Polling.UntilAsync(
             async () =>
             {
@@ -139,15 +140,17 @@ internal sealed class GrowthSuite(IReadOnlyList<string> broker, Verdict verdict)
                     new UnregisterBrokerRequest { BrokerId = Leaver + 1 },
                     0
                 );
-                return response.ErrorCode == ErrorCode.None;
+                hasTimedOut |= response.ErrorCode == ErrorCode.RequestTimedOut;
+                return IsForgotten();
             },
             StepMax
         );
-        Judge(
-            "the leaver is forgotten",
-            response.ErrorCode == ErrorCode.None,
-            $"{response.ErrorCode} {response.ErrorMessage}"
-        );
+
+        // A request that has timed out may still have been committed.
+        bool IsForgotten() =>
+            response.ErrorCode == ErrorCode.None
+            || (hasTimedOut && response.ErrorCode == ErrorCode.BrokerIdNotRegistered);
+        Judge("the leaver is forgotten", IsForgotten(), $"{response.ErrorCode} {response.ErrorMessage}");
         Judge(
             "the others go on",
             Polling.Until(() => load.Gaps.AllAcknowledged(Enumerable.Range(0, Partitions), 200), StepMax),
