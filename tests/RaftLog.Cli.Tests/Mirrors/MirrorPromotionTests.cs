@@ -187,7 +187,9 @@ public class MirrorPromotionTests
 
         Assert.Equal(["output-0"], await pair.AwaitProblemAsync("offsetsHeld"));
         await pair.AtTarget.DoAsync("mirror promote kafka --topics input --dry-run");
-        await pair.AtTarget.DoAsync("mirror promote kafka --force --yes");
+        var forced = await pair.AtTarget.DoAsync("mirror promote kafka --force --yes");
+        Assert.Contains("by force", forced.Out, StringComparison.Ordinal);
+        Assert.DoesNotContain(forced.Lines, static line => line.StartsWith("error", StringComparison.Ordinal));
         Assert.Equal([1], (await pair.Target.Client.Admin.ListGroupOffsetsAsync("processor", Ct)).Values);
     }
 

@@ -50,11 +50,9 @@ public class LiveChangeTests(LiveCluster live)
                 is { Leader: 2, Replicas: [2, 1] }
         );
         Assert.Equal(["order 0", "order 3"], (await scene.DoAsync("consume orders -p 0 --until end")).Lines);
-        Assert.Contains(
-            "not-needed",
-            (await scene.DoAsync("partition elect-leader orders/0 --unclean --yes")).Out,
-            StringComparison.Ordinal
-        );
+        var election = await scene.DoAsync("partition elect-leader orders/0 --unclean --yes");
+        Assert.Contains("not-needed", election.Out, StringComparison.Ordinal);
+        Assert.StartsWith("No partition needed an election.", election.Out, StringComparison.Ordinal);
         (await scene.RunAsync("partition transfer-leader orders/0 --to 3")).Fails(ExitCode.Conflict, "--to 3,1");
         (await scene.RunAsync("partition reassign orders/0 --to 9")).Fails(ExitCode.NotFound, "no broker 9");
     }
