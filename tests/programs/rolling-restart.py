@@ -76,6 +76,7 @@ def metrics(node, now):
             "raftlog_cluster_offline_partitions{}": int(is_electing),
             'raftlog_cluster_problems{problem="leaderless",severity="error"}': int(is_electing),
             'raftlog_cluster_problems{problem="voterBehind",severity="warning"}': int(is_degraded),
+            'raftlog_mirror_checkpoint_age_seconds{source="k"}': "Inf" if is_electing else 5 + DOWN * is_degraded,
             'raftlog_group_lag_max{group="g"}': 20000 * is_degraded,
             'raftlog_share_backlog{group="q"}': 20000 * is_degraded,
             'raftlog_share_oldest_age_seconds{group="q"}': DOWN * is_degraded,
