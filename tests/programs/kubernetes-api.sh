@@ -211,7 +211,7 @@ check_rollouts() {
 
 # check_earlier_chart COMMIT HELM_OPTION...
 check_earlier_chart() {
-  local name="chart of $1" heading="Upgrading from chart" before
+  local name="chart of $1" heading="Helm chart 0.1.0" before
   check "$name: the namespace is prepared" prepare "chart-$1"
   check "$name: it is installed" rolls install "$work/$1/docs/deploy/helm/raftlog" "${secure[@]}" "${@:2}"
   before=$(uids "$lasting")
@@ -223,13 +223,13 @@ check_earlier_chart() {
   check "$name: a second upgrade during the rollout keeps the brokers selected" rolls upgrade --set config.logging.level=debug
   check "$name: it is rolled back" rolls helm rollback raftlog 1
   check "$name: the rollback removes the hold's key" holding_brokers 0
-  check "$name: step 1 adds the labels" follow "$heading" 1 2
+  check "$name: step 1 adds the labels" follow_upgrade_notes "$heading" 1 2
   check "$name: it holds the format level" holding_brokers 4
   check "$name: only the Services select another application" ignores_foreign_pod 'policies, placement'
-  check "$name: step 2 restarts nothing" restarts_nothing follow "$heading" 3 3
+  check "$name: step 2 restarts nothing" restarts_nothing follow_upgrade_notes "$heading" 3 3
   check "$name: no selector matches another application" ignores_foreign_pod 'services, policies, placement'
   check "$name: step 3 needs a new StatefulSet" rejects "cannot change to" selectors=standard
-  check "$name: step 3 replaces the StatefulSet" follow "$heading" 4 6
+  check "$name: step 3 replaces the StatefulSet" follow_upgrade_notes "$heading" 4 6
   check "$name: the brokers have lost the label app" live '[brokers[].metadata.labels.app] == [null, null, null, null]'
   check "$name: the manual downgrades the image" follow_upgrade_notes "Helm downgrade" 1 2
   check "$name: the downgrade removes the hold's key" holding_brokers 0
