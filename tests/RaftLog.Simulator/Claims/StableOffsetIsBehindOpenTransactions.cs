@@ -37,10 +37,13 @@ internal sealed class StableOffsetIsBehindOpenTransactions
             return;
         foreach (var (producer, first) in _open)
         {
-            // A tiered follower reports the start of its objects until it learns that a trim is committed. That is
-            // harmless only if those objects lack the transaction, because the follower serves them to consumers.
+            // A tiered replica reports the start of its objects until it learns that a trim is committed, although it
+            // may have deleted its segments; a leader does so on a full disk (ADR 0042). That is harmless only if
+            // those objects lack the transaction, because the replica serves them to consumers.
+            var catalog = partition.Tiering.Catalog;
+            var isAfterObjects = !catalog.Rows.IsEmpty && first >= catalog.End.Offset;
             var start =
-                status.CanServe || (status.CanServeAsFollower && partition.Tiering.Catalog.Covers(first))
+                (status.CanServe && !isAfterObjects) || (status.CanServeAsFollower && catalog.Covers(first))
                     ? status.LogStartOffset
                     : partition.Tiering.Status.LocalStartOffset;
             if (status.LastStableOffset > Offset.Max(first, start))
