@@ -15,7 +15,7 @@ internal sealed class StabilityDelays(long delay)
     private const int FactorMax = 32;
 
     /// <summary>The number of initial delays for which a stable peer must stay to end the backoff.</summary>
-    private const int ProbationFactor = 6;
+    private const int BackoffResetFactor = 6;
 
     private readonly ConcurrentDictionary<NodeId, Delay> _peers = [];
 
@@ -38,8 +38,8 @@ internal sealed class StabilityDelays(long delay)
     {
         if (!_peers.TryGetValue(peer, out var last) || now < last.EndsAt)
             return;
-        var isRelapse = now - last.EndsAt < delay * ProbationFactor;
-        _peers[peer] = last with { Factor = isRelapse ? Math.Min(last.Factor * 2, FactorMax) : 1 };
+        var isLostAgain = now - last.EndsAt < delay * BackoffResetFactor;
+        _peers[peer] = last with { Factor = isLostAgain ? Math.Min(last.Factor * 2, FactorMax) : 1 };
     }
 
     private readonly record struct Delay(long EndsAt, int Factor);

@@ -43,7 +43,7 @@ internal sealed class Preflight(
                 ]
             ),
             .. topics.Preview(mirror, survey),
-            .. FindOrphans(mirror, survey.Metadata),
+            .. FindMissingSources(mirror, survey.Metadata),
             .. await topics.FindHiddenAsync(mirror, isFresh: true, ct),
             .. from each in survey.Metadata.Topics
             where
@@ -96,7 +96,7 @@ internal sealed class Preflight(
             );
 
     /// <summary>Warns of copies whose source topic is gone. The other topics can still be copied.</summary>
-    private IEnumerable<MirrorProblem> FindOrphans(MirrorImage mirror, SourceMetadata metadata) =>
+    private IEnumerable<MirrorProblem> FindMissingSources(MirrorImage mirror, SourceMetadata metadata) =>
         from topic in MirrorDecisions.TopicsToPromote(services.Cluster.Image, mirror.Source, [])
         let problem = metadata.FindLeader(new(topic.Name, 0), topic.Mirror!).Problem // The topic is mirrored.
         where problem == Problems.Recreated || problem == Problems.Deleted

@@ -20,10 +20,10 @@ internal sealed class CompatibilityGroups(SchemaImage image, string subject, str
     {
         var versions = image.VersionsOf(subject).ToList();
         var moved = Assign(versions.Where(key => key != deleted)).Except(Assign(versions)).ToList();
-        if (moved is [var (heir, _), ..])
+        if (moved is [var (later, _), ..])
             throw new RegistryException(
                 RegistryError.OperationNotPermitted,
-                $"Version {heir.Version} has no metadata, so it takes its compatibility group from version {deleted.Version}. Delete version {heir.Version} first."
+                $"Version {later.Version} has no metadata, so it takes its compatibility group from version {deleted.Version}. Delete version {later.Version} first."
             );
     }
 
