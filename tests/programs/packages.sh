@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Tests the archive, the Debian package, the container image and the .NET tool: installs each outside the checkout,
-# starts a broker, produces and consumes.
+# starts a broker, produces and consumes. Of the libraries and the chart, it checks only the versions and checksums.
 #   tests/programs/packages.sh BROKER CLI
 # BROKER and CLI are native executables (`dotnet publish broker`, `dotnet publish clients/RaftLog.Cli`). Installs
 # nothing on this machine. Checks that need root (and, for the image, namespaces) are skipped if these are unavailable.
