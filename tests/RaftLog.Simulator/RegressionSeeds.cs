@@ -107,6 +107,8 @@ internal static class RegressionSeeds
     [
         // A restore gives a queue the state of a manifest whose records an unclean election has lost.
         743155945,
+        // A coordinator that knows a topic's deletion, but not its restore, reports that the group has no offset.
+        904892479,
     ];
 
     /// <summary>Seeds of the <c>backups</c> command.</summary>

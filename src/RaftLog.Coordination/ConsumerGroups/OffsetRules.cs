@@ -80,7 +80,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         var response = new OffsetFetchResponse.Group { GroupId = request.GroupId };
         if (context.TryFind(request.GroupId, out var group))
             response.ErrorCode = group.CheckOffsetFetch(request.MemberId, request.MemberEpoch);
-        if (response.ErrorCode == ErrorCode.None && MayLackRestore(request.GroupId))
+        if (response.ErrorCode == ErrorCode.None && MayLackRestore(request))
             response.ErrorCode = ErrorCode.CoordinatorLoadInProgress;
         if (response.ErrorCode != ErrorCode.None)
         {
@@ -290,15 +290,29 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
                 && context.DeletedTopics.MayForget(committed.TopicId, nowMs);
 
     /// <summary>
-    /// True if an offset names a branch that the unconfirmed metadata does not know. Either of them may be older than a
-    /// restore, so neither the offset nor <c>auto.offset.reset</c> is safe.
+    /// True if the metadata may be older than a restore, so that neither an offset nor <c>auto.offset.reset</c> is safe.
     /// </summary>
-    private bool MayLackRestore(string groupId) =>
-        context is { ConfirmedTopics: null, Settings.DeletedTopicRetentionMs: > 0 }
-        && Array.Exists(context.Offsets.Unsorted(groupId), each =>
+    private bool MayLackRestore(OffsetFetchRequest.Group request) =>
+        context.Settings.DeletedTopicRetentionMs > 0
+        && (context.ConfirmedTopics is null ? HasUnknownBranch(request.GroupId) : RequestsHiddenOffset(request));
+
+    private bool HasUnknownBranch(string groupId) =>
+        Array.Exists(context.Offsets.Unsorted(groupId), each =>
             each.Committed.Branch != Guid.Empty
             && context.Topics.TryGet(each.Topic, out var topic)
             && !topic.BranchOf(each.Partition).Knows(each.Committed.Branch)
+        );
+
+    /// <summary>
+    /// A member fetches an offset of a deleted topic only if it knows of a restore, or is about to lose the partition.
+    /// </summary>
+    private bool RequestsHiddenOffset(OffsetFetchRequest.Group request) =>
+        request.Topics is { } topics
+        && context.TryFind(request.GroupId, out var group)
+        && topics.Exists(topic =>
+            !context.Topics.TryGet(topic.Name, out _)
+            && group.IsSubscribedTo(topic.Name)
+            && topic.PartitionIndexes.Any(index => context.Offsets.Find(group.Id, topic.Name, index) is not null)
         );
 
     private ErrorCode CheckCommit(short version, OffsetCommitRequest request, bool isTransactional)

@@ -91,6 +91,22 @@ public sealed class OffsetBranchTests
         Assert.Equal(expected, _bench.FetchOne().CommittedOffset);
     }
 
+    [Theory]
+    [InlineData("t", ErrorCode.CoordinatorLoadInProgress)]
+    [InlineData("other", ErrorCode.None)]
+    public void Only_a_subscriber_waits_for_a_hidden_offset(string subscription, ErrorCode expected)
+    {
+        _bench.Commit(5);
+        _bench.JoinConsumer("a", [subscription]);
+
+        Learn(MetadataImage.Empty);
+
+        Assert.Equal(expected, _bench.Fetch([new() { Name = "t", PartitionIndexes = [0] }]).ErrorCode);
+        Assert.Equal(ErrorCode.None, _bench.Fetch(null).ErrorCode);
+        Learn(Restored(partitions: 1));
+        Assert.Equal(5, _bench.FetchOne().CommittedOffset);
+    }
+
     [Fact]
     public void A_group_starts_at_the_first_record_of_a_partition_that_the_replaced_topic_lacked()
     {
