@@ -122,6 +122,9 @@ public static class BrokerConfigs
     /// <summary><c>offset.metadata.max.bytes</c></summary>
     public const string OffsetMetadataMaxBytes = "offset.metadata.max.bytes";
 
+    /// <summary>The default of <see cref="OffsetMetadataMaxBytes"/>.</summary>
+    public const int OffsetMetadataMaxBytesDefault = 4096;
+
     /// <summary><c>offsets.retention.check.interval.ms</c></summary>
     public const string OffsetsRetentionCheckIntervalMs = "offsets.retention.check.interval.ms";
 
@@ -422,7 +425,11 @@ public static class BrokerConfigs
                 "The interval between checks for expired offsets, in ms.",
                 1
             ),
-            Int(OffsetMetadataMaxBytes, 4096, "The maximum size of a committed offset's metadata, in bytes."),
+            Int(
+                OffsetMetadataMaxBytes,
+                OffsetMetadataMaxBytesDefault,
+                "The maximum size of a committed offset's metadata, in bytes."
+            ),
             Int(OffsetsTopicNumPartitions, 50, "The number of partitions that __consumer_offsets is created with.", 1),
             Short(
                 OffsetsTopicReplicationFactor,

@@ -1,4 +1,5 @@
 using RaftLog.Cli.Tests.Operating;
+using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
 using RaftLog.Records;
@@ -119,6 +120,22 @@ public class RedriveTests(LiveCluster live)
         Assert.InRange(metadata.Length, 0, 4096);
         Assert.InRange(kept.Count, keptMin, partitions);
         Assert.Equal(finished.Sent.TakeLast(kept.Count), kept);
+    }
+
+    [Fact]
+    public async Task A_low_limit_for_offset_metadata_repeats_no_letter()
+    {
+        await using var own = await LiveCluster.StartAsync(1);
+        await own.Cluster[1].StopAsync();
+        own.Options[0].Groups[BrokerConfigs.OffsetMetadataMaxBytes] = "16";
+        await own.Cluster[1].StartAgainAsync(Ct);
+        var owner = new RedriveTests(own);
+        await owner.WriteHostedLettersAsync(2);
+
+        for (var run = 0; run < 2; run++)
+            await owner._scene.DoAsync("queue redrive billing --dead-letters payments --yes");
+
+        Assert.Equal(["0", "1"], await owner.ValuesAsync());
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed record CoordinatorSettings
     public long DeletedTopicRetentionMs { get; init; }
 
     /// <summary><c>offset.metadata.max.bytes</c>, which Kafka counts in UTF-16 units.</summary>
-    public int OffsetMetadataMax { get; init; } = 4096;
+    public int OffsetMetadataMax { get; init; } = BrokerConfigs.OffsetMetadataMaxBytesDefault;
 
     /// <summary>The settings for consumer groups (KIP-848).</summary>
     public ConsumerGroupSettings Consumer { get; init; } = new();

@@ -14,8 +14,8 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
 {
     private const int LettersPerCommit = 200;
 
-    /// <summary>Below the default <c>offset.metadata.max.bytes</c>, with room for refusals and sent records.</summary>
-    private const int MetadataLengthMax = 3400;
+    /// <summary>Leaves room for refusals and sent records.</summary>
+    private const int MetadataLengthMax = BrokerConfigs.OffsetMetadataMaxBytesDefault - 700;
 
     private readonly HashSet<int> _reportedDeletions = [];
     private readonly HashSet<string> _unreadableTopics = [];
@@ -63,13 +63,31 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
                         .AddSent(new(source.Topic, source.Partition, offset, LetterSources.ChecksumOf(result.Record)));
             }
 
-            await exclusive.CommitAsync(
-                progress.ToDictionary(p => new TopicPartition(topic, p.Key), static p => p.Value.ToCommit()),
-                run.Token
-            );
+            await CommitAsync(exclusive, progress);
         }
 
         return report;
+    }
+
+    /// <summary>Stores fewer sent records if the broker has a lower <c>offset.metadata.max.bytes</c>.</summary>
+    private async Task CommitAsync(RedriveLock exclusive, Dictionary<int, FinishedLetters> progress)
+    {
+        for (var lengthMax = BrokerConfigs.OffsetMetadataMaxBytesDefault; ; lengthMax /= 2)
+        {
+            var offsets = progress.ToDictionary(
+                p => new TopicPartition(topic, p.Key),
+                p => p.Value.ToCommit(lengthMax)
+            );
+            try
+            {
+                await exclusive.CommitAsync(offsets, run.Token);
+                return;
+            }
+            catch (RaftLogException e) when (e.ErrorCode == ErrorCode.OffsetMetadataTooLarge && lengthMax > 0)
+            {
+                // The next attempt omits more.
+            }
+        }
     }
 
     private async Task<Dictionary<int, FinishedLetters>> ReadProgressAsync()

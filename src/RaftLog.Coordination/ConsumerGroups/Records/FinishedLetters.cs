@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Text;
+using RaftLog.Configs;
 using RaftLog.Protocol;
 using RaftLog.Records.Compression;
 
@@ -28,9 +29,6 @@ public readonly record struct RedrivenRecord(string Topic, int Partition, long O
 public sealed class FinishedLetters
 {
     private const string Tag = "redrive1:";
-
-    /// <summary>The default <c>offset.metadata.max.bytes</c>.</summary>
-    private const int MetadataLengthMax = 4096;
 
     /// <summary>
     /// Sorted, and never adjacent. The first range starts at offset 0, and may be empty. A range that consists only of
@@ -125,12 +123,12 @@ public sealed class FinishedLetters
     /// Returns the offset commit that stores this state. If the metadata cannot hold all sent records, it omits the
     /// oldest, because a restore or a promotion loses the newest first.
     /// </summary>
-    public (long Offset, string Metadata) ToCommit()
+    public (long Offset, string Metadata) ToCommit(int lengthMax = BrokerConfigs.OffsetMetadataMaxBytesDefault)
     {
         for (var count = _sent.Count; ; count = count * 7 / 8)
         {
             var metadata = Encode(_sent[^count..]);
-            if (metadata.Length <= MetadataLengthMax || count == 0)
+            if (metadata.Length <= lengthMax || count == 0)
                 return (FirstUnfinished, metadata);
         }
     }
