@@ -290,7 +290,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
                 && context.DeletedTopics.MayForget(committed.TopicId, nowMs);
 
     /// <summary>
-    /// True if the metadata may be older than a restore, so that neither an offset nor <c>auto.offset.reset</c> is safe.
+    /// True if the metadata may be older than a restore. Then neither an offset nor <c>auto.offset.reset</c> is safe.
     /// </summary>
     private bool MayLackRestore(OffsetFetchRequest.Group request) =>
         context.Settings.DeletedTopicRetentionMs > 0
