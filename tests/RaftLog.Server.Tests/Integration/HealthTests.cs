@@ -74,18 +74,7 @@ public sealed class HealthTests
             OwnDisk = id => id == 3 ? disk : null,
         };
         await cluster.StartAllAsync(1, 2, 3);
-        using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
-        var topic = new CreateTopicsRequest.CreatableTopic
-        {
-            Name = "orders",
-            NumPartitions = -1,
-            ReplicationFactor = -1,
-            Assignments = [new() { PartitionIndex = 0, BrokerIds = [1, 2] }],
-        };
-        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
-            new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] },
-            7
-        );
+        await cluster.CreateAsync("orders", 1, 2);
         await TestCluster.EventuallyAsync(() =>
             disk.ListDirectories("")
                 .Any(d => d.EndsWith(".witness", StringComparison.Ordinal) && disk.ListFiles(d).Count > 0)
@@ -303,18 +292,7 @@ public sealed class HealthTests
     {
         await using var cluster = new TestCluster(3) { FormatLevelMax = ClusterFeatures.WitnessLevel };
         await cluster.StartAllAsync(1, 2, 3);
-        using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
-        var topic = new CreateTopicsRequest.CreatableTopic
-        {
-            Name = "orders",
-            NumPartitions = -1,
-            ReplicationFactor = -1,
-            Assignments = [new() { PartitionIndex = 0, BrokerIds = [1, 2] }],
-        };
-        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
-            new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] },
-            7
-        );
+        await cluster.CreateAsync("orders", 1, 2);
         await TestCluster.EventuallyAsync(() => cluster[3].Node.Host.Witnesses.Partitions.Any());
         await RestartableAsync(cluster, 1, 2, 3);
 
@@ -334,17 +312,7 @@ public sealed class HealthTests
         await using var cluster = new TestCluster(3) { OwnDisk = id => id == 3 ? disk : null };
         await cluster.StartAllAsync(1, 2, 3);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
-        var topic = new CreateTopicsRequest.CreatableTopic
-        {
-            Name = "orders",
-            NumPartitions = -1,
-            ReplicationFactor = -1,
-            Assignments = [new() { PartitionIndex = 0, BrokerIds = [1] }],
-        };
-        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
-            new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] },
-            7
-        );
+        await cluster.CreateAsync("orders", 1);
         await RestartableAsync(cluster, 1, 2, 3);
         disk.Inject(
             new SimulatedFault(DiskOperation.Open, "orders-0.", Times: int.MaxValue) { Failure = DiskFailure.Access }

@@ -18,7 +18,7 @@ public sealed class WitnessTests
     public async Task Two_replicas_tolerate_the_loss_of_any_broker_and_refill_it_when_it_returns_empty(int lost)
     {
         await using var cluster = await TestCluster.FormedAsync(3);
-        await CreateAsync(cluster, "orders", [1, 2]);
+        await cluster.CreateAsync("orders", 1, 2);
         await ProduceAsync(cluster, "orders", "before");
 
         await cluster.KillAsync(lost);
@@ -36,7 +36,7 @@ public sealed class WitnessTests
     public async Task Clients_see_the_two_replicas_and_no_witness()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
-        await CreateAsync(cluster, "orders", [1, 2]);
+        await cluster.CreateAsync("orders", 1, 2);
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
         using var client = await RawClient.ConnectAsync(cluster[3].KafkaEndpoints[0]);
 
@@ -135,7 +135,7 @@ public sealed class WitnessTests
     public async Task Partitions_of_an_earlier_release_get_their_witnesses_once_every_broker_is_upgraded()
     {
         await using var cluster = await TestCluster.FormedAsync(3, formatLevelMax: 1);
-        await CreateAsync(cluster, "orders", [1, 2]);
+        await cluster.CreateAsync("orders", 1, 2);
         cluster.FormatLevelMax = ClusterFeatures.WitnessLevel;
         for (var id = 1; id <= 3; id++)
         {
@@ -147,24 +147,6 @@ public sealed class WitnessTests
         }
 
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
-    }
-
-    private static async Task CreateAsync(TestCluster cluster, string name, int[] replicas)
-    {
-        using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
-        var topic = new CreateTopicsRequest.CreatableTopic
-        {
-            Name = name,
-            NumPartitions = -1,
-            ReplicationFactor = -1,
-            Assignments = [new() { PartitionIndex = 0, BrokerIds = [.. replicas] }],
-        };
-        var created = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
-            new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [topic] },
-            7
-        );
-        Assert.Equal((ErrorCode.None, null), (Assert.Single(created.Topics).ErrorCode, created.Topics[0].ErrorMessage));
-        await cluster.EverywhereAsync(name, static partition => !partition.Leader.IsNone);
     }
 
     /// <summary>
