@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using RaftLog.Chaos.Releases;
 using RaftLog.Server;
 using RaftLog.Server.Configuration;
@@ -7,17 +8,24 @@ namespace RaftLog.Upgrade.Tests;
 /// <summary>This release's brokers, in the test's process, on a copy of a fixture's files.</summary>
 internal sealed class FixtureCluster : IAsyncDisposable
 {
+    private const string AgeFile = "age.json";
+
     private readonly Fixture _fixture;
     private readonly string _folder = Directory.CreateTempSubdirectory("raftlog-fixture-").FullName;
     private readonly List<int> _peerPorts;
     private readonly List<BrokerServer> _brokers = [];
     private ClusterAccess? _access;
 
-    internal FixtureCluster(Fixture fixture)
+    /// <param name="fixture">The files.</param>
+    /// <param name="isRollback">False to hide that the files are a copy, as for an upgrade in place.</param>
+    internal FixtureCluster(Fixture fixture, bool isRollback = false)
     {
         _fixture = fixture;
         fixture.Unpack(_folder);
-        _peerPorts = FreePorts.Take(Directory.GetDirectories(_folder, "data-*").Length);
+        var directories = Directory.GetDirectories(_folder, "data-*");
+        _peerPorts = FreePorts.Take(directories.Length);
+        if (!isRollback)
+            Array.ForEach(directories, static directory => File.Delete(Path.Combine(directory, AgeFile)));
     }
 
     /// <summary>True to open a second listener, which requires SCRAM, from the next start.</summary>
@@ -25,6 +33,10 @@ internal sealed class FixtureCluster : IAsyncDisposable
 
     /// <summary>The address of broker 1's second listener.</summary>
     internal string SaslBootstrap => _brokers[0].KafkaEndpoints[1].ToString();
+
+    /// <summary>True if the file system lets a broker detect a copy. Valid after a start.</summary>
+    internal bool DetectsCopies =>
+        JsonNode.Parse(File.ReadLines(Path.Combine(_folder, "data-1", AgeFile)).First())!["bornAt"] is not null;
 
     internal void DeleteDataDirectories()
     {

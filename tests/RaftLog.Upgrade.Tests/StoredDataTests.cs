@@ -15,6 +15,9 @@ public class StoredDataTests
     public static TheoryData<string> FixturesWithBackups =>
         new(FixtureNames().Where(static name => Load(name).FormatLevel >= FormatLevel.Tiering));
 
+    public static TheoryData<string> FixturesWithBranches =>
+        new(FixtureNames().Where(static name => Load(name).FormatLevel >= FormatLevel.Branches));
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -48,6 +51,28 @@ public class StoredDataTests
             var found = (await cluster.ReadAsync(topic.Key)).Where(static record => record.Value == "appended");
             Assert.Equal(topic, found.Select(static r => new RecordMetadata(r.Topic, r.Partition, r.Offset)));
         }
+    }
+
+    [Theory]
+    [MemberData(nameof(FixturesWithBranches))]
+    public async Task Offline_backup_opens_whole_and_aborts_its_open_transaction(string name)
+    {
+        var fixture = Load(name);
+        await using var brokers = new FixtureCluster(fixture, isRollback: true);
+        var cluster = await brokers.StartAsync();
+        Assert.SkipUnless(brokers.DetectsCopies, "This file system does not report a file's creation time.");
+
+        await Waiting.UntilAsync(async () =>
+            (await cluster.Client.Admin.DescribeTransactionAsync("unfinished", Cancel)).State == "CompleteAbort"
+        );
+
+        var facts = await new Inventory(cluster, fixture.FormatLevel).TakeAsync();
+        AssertSame([.. fixture.Expected.Where(IsUnaffected)], [.. facts.Where(IsUnaffected)]);
+        Assert.Equal("committed", Assert.Single(await cluster.ReadAsync("late-transaction")).Value);
+
+        static bool IsUnaffected(string fact) =>
+            !fact.StartsWith("transaction unfinished", StringComparison.Ordinal)
+            && !fact.Contains(" late-transaction-0 ", StringComparison.Ordinal);
     }
 
     [Theory]

@@ -17,6 +17,9 @@ internal static class FormatLevel
     /// </summary>
     internal const int Mirrors = 8;
 
+    /// <summary>Branches, and the offsets and subscriptions that name them.</summary>
+    internal const int Branches = 9;
+
     /// <summary>Returns the cluster's level, and the highest level of the broker that responds.</summary>
     internal static async Task<FeatureDescription> DescribeAsync(string bootstrap)
     {

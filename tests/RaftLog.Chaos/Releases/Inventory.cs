@@ -37,12 +37,14 @@ internal sealed class Inventory(ClusterAccess cluster, int formatLevel)
 
         if (formatLevel >= FormatLevel.Tiering)
         {
-            await AddQueueAsync();
+            await AddQueueAsync("workers");
             await AddSchemasAsync();
         }
 
         if (formatLevel >= FormatLevel.Mirrors)
             await AddMirrorsAsync();
+        if (formatLevel >= FormatLevel.Branches)
+            await AddQueueAsync("replay-workers");
 
         return [.. _lines.Order(StringComparer.Ordinal)];
     }
@@ -99,7 +101,7 @@ internal sealed class Inventory(ClusterAccess cluster, int formatLevel)
     /// </summary>
     private async Task AddGroupsAsync()
     {
-        foreach (var group in (string[])["audit", "billing", "bookkeepers", "readers", "shipping"])
+        foreach (var group in (string[])["audit", "billing", "bookkeepers", "readers", "replayers", "shipping"])
         {
             foreach (var (partition, offset) in await Admin.ListGroupOffsetsAsync(group))
                 _lines.Add($"group {group} is at {offset} in {partition.Topic}-{partition.Partition}");
@@ -149,11 +151,11 @@ internal sealed class Inventory(ClusterAccess cluster, int formatLevel)
         static string NameOf(QuotaName? name) => name is { } given ? given.Value ?? "<default>" : "<any>";
     }
 
-    private async Task AddQueueAsync()
+    private async Task AddQueueAsync(string group)
     {
-        AddConfigs("group workers", await Admin.DescribeGroupConfigAsync("workers"), ConfigSource.Group);
-        foreach (var (partition, offset) in await Admin.ListShareOffsetsAsync("workers"))
-            _lines.Add($"queue workers starts at {offset.StartOffset} in {partition.Topic}, with lag {offset.Lag}");
+        AddConfigs($"group {group}", await Admin.DescribeGroupConfigAsync(group), ConfigSource.Group);
+        foreach (var (partition, offset) in await Admin.ListShareOffsetsAsync(group))
+            _lines.Add($"queue {group} starts at {offset.StartOffset} in {partition.Topic}, with lag {offset.Lag}");
     }
 
     private async Task AddSchemasAsync()

@@ -43,6 +43,8 @@ internal sealed class SampleData(ClusterAccess cluster, int formatLevel, short r
 
         if (formatLevel >= FormatLevel.Mirrors)
             await RestoreEvictedAsync();
+        if (formatLevel >= FormatLevel.Branches)
+            await WriteReplacedAsync();
     }
 
     /// <summary>Leaves a transaction open. That stops the uploads of its partition, so take a backup first.</summary>
@@ -370,11 +372,36 @@ internal sealed class SampleData(ClusterAccess cluster, int formatLevel, short r
     /// <summary>The restored topic reads the objects in the folder of the topic <c>evicted</c>.</summary>
     private async Task RestoreEvictedAsync()
     {
-        var backup = (await cluster.CallAdminApiAsync(HttpMethod.Get, "backups"))["items"]![0]!["id"];
-        var request = JsonContent.Create(new { topic = "evicted", newName = "restored" });
-        await cluster.CallAdminApiAsync(HttpMethod.Post, $"backups/{backup}/restore-topic", request);
-        await UntilAsync("the restore", cluster.HasFinishedRestoresAsync);
+        await RestoreAsync(new { topic = "evicted", newName = "restored" });
         await SendAsync("restored", 1, 5);
+    }
+
+    /// <summary>The offsets are beyond the shared end, so they are valid only together with their branch.</summary>
+    private async Task WriteReplacedAsync()
+    {
+        var offsets = new Dictionary<TopicPartition, long> { [new("replaced", 0)] = 10 };
+        await CreateAsync("replaced", 1);
+        await SendAsync("replaced", 1, 20);
+        await Admin.AlterGroupOffsetsAsync("replayers", offsets);
+        await Admin.AlterShareOffsetsAsync("replay-workers", offsets);
+        await cluster.BackUpAsync();
+        await RestoreAsync(new { topic = "replaced", replace = true });
+
+        await SendAsync("replaced", 1, 20);
+        offsets[new("replaced", 0)] = 35;
+        await Admin.AlterGroupOffsetsAsync("replayers", offsets);
+        await Admin.AlterShareOffsetsAsync("replay-workers", offsets);
+    }
+
+    private async Task RestoreAsync(object request)
+    {
+        var backup = (await cluster.CallAdminApiAsync(HttpMethod.Get, "backups"))["items"]![0]!["id"];
+        await cluster.CallAdminApiAsync(
+            HttpMethod.Post,
+            $"backups/{backup}/restore-topic",
+            JsonContent.Create(request)
+        );
+        await UntilAsync("the restore", cluster.HasFinishedRestoresAsync);
     }
 
     private Task<IReadOnlyDictionary<int, long>> TrimAsync(string topic, long offset) =>
