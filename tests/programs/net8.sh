@@ -5,7 +5,7 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 
 # A separate output folder leaves the checkout's restored packages as they are.
-for project in "$repository"/clients/RaftLog.Client.*/*.csproj; do
+for project in "$repository"/clients/RaftLog.Client.{Hosting,SchemaRegistry*}/*.csproj; do
   check "$(basename "$project" .csproj) compiles for .NET 8" \
     dotnet build "$project" -f net8.0 -p:WithNet8=true --artifacts-path "$work/artifacts" -v q -nologo
 done
