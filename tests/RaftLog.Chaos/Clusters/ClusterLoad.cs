@@ -229,9 +229,13 @@ internal sealed class ClusterLoad : IElectionLoad
     {
         try
         {
-            return lead.Wait(StuckMax, _stopSending.Token)
-                ? true
-                : throw new TimeoutException("Nothing was acknowledged for 90 s.");
+            if (lead.Wait(StuckMax, _stopSending.Token))
+                return true;
+
+            // The exception surfaces only in StopAsync, which a failed run may never reach.
+            var problem = $"a producer of {_topic} gave up: nothing was acknowledged for {StuckMax.TotalSeconds} s";
+            Complain(problem);
+            throw new TimeoutException(problem);
         }
         catch (OperationCanceledException)
         {
