@@ -8,16 +8,16 @@ parts=(tests simulator client_model clients interop packages arm64 storage clust
 # The previous release's commit and highest format level.
 previous_commit=511c4669 previous_level=8
 
-chaos=$PWD/tests/RaftLog.Chaos/bin/Release/net10.0/RaftLog.Chaos
-snippets=$PWD/tests/RaftLog.Snippets/bin/Release/net10.0/RaftLog.Snippets
-simulator=$PWD/tests/RaftLog.Simulator/bin/Release/net10.0/RaftLog.Simulator
+chaos=$PWD/tests/system/RaftLog.Chaos/bin/Release/net10.0/RaftLog.Chaos
+snippets=$PWD/tests/system/RaftLog.Snippets/bin/Release/net10.0/RaftLog.Snippets
+simulator=$PWD/tests/simulation/RaftLog.Simulator/bin/Release/net10.0/RaftLog.Simulator
 broker=$cache/broker/raftlog-broker
 cli=$cache/cli/raftlog
 previous_broker=$(release_broker $previous_commit)
 
 part_tests() {
   tools="s3 azurite schema-clients" run "dotnet test, slow tests included" env RAFTLOG_TEST_SEED="$seed" RAFTLOG_TEST_SCALE=10 .ci/dotnet-test -p:Tier=all
-  run "fuzzer" dotnet run -c Release --no-build --project tests/RaftLog.Fuzz -- --seed "$seed"
+  run "fuzzer" dotnet run -c Release --no-build --project tests/simulation/RaftLog.Fuzz -- --seed "$seed"
 }
 
 part_simulator() {
@@ -34,46 +34,46 @@ part_simulator() {
 
 part_client_model() {
   run "2,000 seeds" env RAFTLOG_TEST_SEED="$seed" RAFTLOG_TEST_SCALE=2000 \
-    .ci/dotnet-test -p:Tier=all --project tests/RaftLog.Client.Hosting.Tests --filter-method '*_for_fresh_seeds'
+    .ci/dotnet-test -p:Tier=all --project tests/server/RaftLog.Client.Hosting.Tests --filter-method '*_for_fresh_seeds'
 }
 
 part_clients() {
   chaos "the .NET client while leaders die" leader-kills --kills 20 --seed "$seed"
   chaos "disposing .NET clients while brokers die" disposals --rounds 1000 --seed "$seed" --slack 3
-  run "snippets of the manual" tests/programs/isolated "$snippets" run
-  run "samples" bash tests/programs/samples.sh "$broker"
-  tools=postgres run "the outbox and the inbox with PostgreSQL" bash tests/programs/outbox.sh "$broker" "$cli"
-  run "Wolverine outbox" bash tests/programs/wolverine.sh "$broker"
-  run "packages for .NET 8" bash tests/programs/net8.sh
+  run "snippets of the manual" tests/system/programs/isolated "$snippets" run
+  run "samples" bash tests/system/programs/samples.sh "$broker"
+  tools=postgres run "the outbox and the inbox with PostgreSQL" bash tests/system/programs/outbox.sh "$broker" "$cli"
+  run "Wolverine outbox" bash tests/system/programs/wolverine.sh "$broker"
+  run "packages for .NET 8" bash tests/system/programs/net8.sh
 }
 
 part_interop() {
-  tools=kafka-python run "kcat, kafka-python, kafkajs, Kafka's tools" bash tests/interop/run.sh "$broker"
-  run "share groups with Kafka's tools" bash tests/interop/shares.sh "$broker"
-  run "kcat over TLS" bash tests/interop/tls.sh "$broker"
-  tools=schema-clients run "schema registry" /usr/bin/python3 tests/interop/schemaregistry/run.py "$broker"
-  tools=kafka-python run "all clients with SASL and ACLs" bash tests/interop/secure.sh "$broker" "${RAFTLOG_KAFKA:-}"
-  run "reassignments with Kafka's tools" bash tests/interop/cluster.sh "$broker"
-  run "groups after restores and unclean elections" bash tests/interop/branches.sh "$broker" "$cli"
-  run "Kafka Streams, exactly once" bash tests/interop/streams.sh "$broker"
-  run "raftlog against Apache Kafka" bash tests/interop/command-kafka.sh "$cli"
-  run "moving from Apache Kafka" bash tests/interop/moving.sh "$broker" "$cli"
-  run "moving from an open Apache Kafka" bash tests/interop/moving-open-cluster.sh "$broker" "$cli"
-  NODE_PATH=$PWD/tests/interop/kafkajs/node_modules chaos "other clients while leaders die" clients
+  tools=kafka-python run "kcat, kafka-python, kafkajs, Kafka's tools" bash tests/system/interop/run.sh "$broker"
+  run "share groups with Kafka's tools" bash tests/system/interop/shares.sh "$broker"
+  run "kcat over TLS" bash tests/system/interop/tls.sh "$broker"
+  tools=schema-clients run "schema registry" /usr/bin/python3 tests/system/interop/schemaregistry/run.py "$broker"
+  tools=kafka-python run "all clients with SASL and ACLs" bash tests/system/interop/secure.sh "$broker" "${RAFTLOG_KAFKA:-}"
+  run "reassignments with Kafka's tools" bash tests/system/interop/cluster.sh "$broker"
+  run "groups after restores and unclean elections" bash tests/system/interop/branches.sh "$broker" "$cli"
+  run "Kafka Streams, exactly once" bash tests/system/interop/streams.sh "$broker"
+  run "raftlog against Apache Kafka" bash tests/system/interop/command-kafka.sh "$cli"
+  run "moving from Apache Kafka" bash tests/system/interop/moving.sh "$broker" "$cli"
+  run "moving from an open Apache Kafka" bash tests/system/interop/moving-open-cluster.sh "$broker" "$cli"
+  NODE_PATH=$PWD/tests/system/interop/kafkajs/node_modules chaos "other clients while leaders die" clients
   chaos "consumer groups of every client" groups --plan short --seed "$seed" --slack 2
-  run "console in a browser" bash tests/console/run.sh "$broker"
+  run "console in a browser" bash tests/system/console/run.sh "$broker"
 }
 
 part_packages() {
-  tools=pwsh run "raftlog as a process" bash tests/programs/command.sh "$cli"
-  run "archive, Debian package, image and tool" bash tests/programs/packages.sh "$broker" "$cli"
-  tools=dotnet8 run "NuGet packages in new projects" bash tests/programs/install.sh "$broker"
-  run "programs and configurations of earlier releases" bash tests/programs/releases.sh "$broker"
-  run "Windows, under Wine" bash tests/programs/windows.sh
+  tools=pwsh run "raftlog as a process" bash tests/system/programs/command.sh "$cli"
+  run "archive, Debian package, image and tool" bash tests/system/programs/packages.sh "$broker" "$cli"
+  tools=dotnet8 run "NuGet packages in new projects" bash tests/system/programs/install.sh "$broker"
+  run "programs and configurations of earlier releases" bash tests/system/programs/releases.sh "$broker"
+  run "Windows, under Wine" bash tests/system/programs/windows.sh
 }
 
 part_arm64() {
-  tools=arm64 run "packages under qemu" bash tests/programs/arm64.sh
+  tools=arm64 run "packages under qemu" bash tests/system/programs/arm64.sh
 }
 
 part_storage() {
@@ -83,9 +83,9 @@ part_storage() {
   chaos "fsync before each acknowledgement" fsync-order
   chaos "power cuts on a lying disk lose records" power-control
   chaos "power cuts under mixed load" power-cuts --cuts 30 --seed "$seed"
-  run "power cuts find planted bugs" dotnet run -c Release --no-build --project tests/RaftLog.BugBank -- chaos
+  run "power cuts find planted bugs" dotnet run -c Release --no-build --project tests/simulation/RaftLog.BugBank -- chaos
   chaos "a full disk" disk-full
-  run "full disks in a cluster" bash tests/programs/full-disks.sh "$broker" "$cli"
+  run "full disks in a cluster" bash tests/system/programs/full-disks.sh "$broker" "$cli"
   chaos "disk faults in a cluster" disk-faults
   chaos "a slow disk and a hung disk" slow-disk
   chaos "memory" memory --seconds 20
@@ -98,7 +98,7 @@ part_storage() {
   tools=s3 chaos "tiering to Garage" tiering --store garage --data-mib 64 --outage-seconds 2
   tools=azurite chaos "tiering to Azurite" tiering --store azurite-blob --data-mib 64 --outage-seconds 2
   tools=s3 chaos "tiering under faults" tiering-chaos --store weed --faults 12 --seed "$seed"
-  run "tiering credentials" /usr/bin/python3 tests/programs/credentials.py "$broker"
+  run "tiering credentials" /usr/bin/python3 tests/system/programs/credentials.py "$broker"
 }
 
 part_cluster() {
@@ -130,18 +130,18 @@ part_operations() {
   tools=s3 chaos "rotating credentials" rotation --cli "$cli"
   chaos "securing a live cluster" securing --slack 3 --cli "$cli"
   chaos "the runbook's commands" operations --page docs/operating/runbook.md --slack 3 --cli "$cli"
-  run "the commands of the operations manual" bash tests/programs/manual.sh "$broker" "$cli"
-  run "dashboards and alerts in Prometheus" bash tests/programs/monitoring.sh "$broker"
+  run "the commands of the operations manual" bash tests/system/programs/manual.sh "$broker" "$cli"
+  run "dashboards and alerts in Prometheus" bash tests/system/programs/monitoring.sh "$broker"
 }
 
 part_kubernetes() {
-  tools=helm run "Helm chart and Kubernetes manifest, rendered" bash tests/programs/kubernetes-templates.sh "$broker" "$cli"
-  tools=helm run "Helm chart and Kubernetes manifest, running" env PREVIOUS_BROKER="$previous_broker" bash tests/programs/kubernetes.sh "$broker" "$cli"
-  tools="helm kubernetes" run "Helm chart against a Kubernetes API server" bash tests/programs/kubernetes-api.sh "$broker" "$cli"
-  tools="helm3 kubernetes" run "Helm chart against a Kubernetes API server, with Helm 3" bash tests/programs/kubernetes-api.sh "$broker" "$cli"
+  tools=helm run "Helm chart and Kubernetes manifest, rendered" bash tests/system/programs/kubernetes-templates.sh "$broker" "$cli"
+  tools=helm run "Helm chart and Kubernetes manifest, running" env PREVIOUS_BROKER="$previous_broker" bash tests/system/programs/kubernetes.sh "$broker" "$cli"
+  tools="helm kubernetes" run "Helm chart against a Kubernetes API server" bash tests/system/programs/kubernetes-api.sh "$broker" "$cli"
+  tools="helm3 kubernetes" run "Helm chart against a Kubernetes API server, with Helm 3" bash tests/system/programs/kubernetes-api.sh "$broker" "$cli"
 }
 
-# chaos NAME SUITE [OPTION...]: a suite of tests/RaftLog.Chaos, against the native broker.
+# chaos NAME SUITE [OPTION...]: a suite of tests/system/RaftLog.Chaos, against the native broker.
 chaos() { run "$1" "$chaos" "$2" --broker "$broker" "${@:3}"; }
 
 # [tools="TOOL..."] run NAME COMMAND...: declares a suite of the current part.

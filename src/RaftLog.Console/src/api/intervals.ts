@@ -1,6 +1,6 @@
 /**
  * Poll intervals in milliseconds for requests that scan all partitions or groups. They grow with the cluster, so that an open page
- * costs a broker less than 1 % of a core. `tests/console/run.sh BROKER cpu` measures the cost.
+ * costs a broker less than 1 % of a core. `tests/system/console/run.sh BROKER cpu` measures the cost.
  */
 
 let partitions = 0;
