@@ -10,7 +10,7 @@ public sealed partial class TrapTableTests
     [Fact]
     public void Every_trap_has_a_row_and_every_test_named_there_exists()
     {
-        var root = Root();
+        var root = Repository.Root;
         var rows = File.ReadAllLines(Path.Combine(root, "docs", "internals", "testing", "raft-traps.md"))
             .Where(line => Row().IsMatch(line))
             .ToList();
@@ -38,7 +38,7 @@ public sealed partial class TrapTableTests
     [Fact]
     public void Every_test_that_the_table_of_pitfalls_names_exists()
     {
-        var root = Root();
+        var root = Repository.Root;
         var names = TestName()
             .Matches(File.ReadAllText(Path.Combine(root, "docs", "internals", "kafka-pitfalls.md")))
             .Select(match => match.Groups[1].Value)
@@ -52,14 +52,6 @@ public sealed partial class TrapTableTests
 
         Assert.True(names.Count > 20, $"only {names.Count} tests are named");
         Assert.All(names, name => Assert.Contains($" {name}(", sources, StringComparison.Ordinal));
-    }
-
-    private static string Root()
-    {
-        var directory = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(directory, "RaftLog.sln")))
-            directory = Path.GetDirectoryName(directory) ?? throw new InvalidOperationException("not in a checkout");
-        return directory;
     }
 
     [GeneratedRegex(@"^\| (\d+) \|")]

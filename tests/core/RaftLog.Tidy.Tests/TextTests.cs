@@ -98,7 +98,7 @@ public partial class TextTests
                 && !p.EndsWith("TextTests.cs", StringComparison.Ordinal)
             )
             // The process suites need delays to pace load and to poll external programs. Only this file may have them.
-            .Where(p => p != "tests/system/RaftLog.Chaos/Polling.cs")
+            .Where(p => p != "tests/kit/RaftLog.TestKit/Processes/Polling.cs")
             .Where(p => Sleeping().IsMatch(Repository.Read(p)));
 
         Assert.Empty(wrong);

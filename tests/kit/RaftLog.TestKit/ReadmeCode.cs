@@ -10,13 +10,9 @@ internal static partial class ReadmeCode
     /// <param name="test">The test file's path, relative to the repository root.</param>
     internal static void AssertRuns(string readme, string test)
     {
-        var root = AppContext.BaseDirectory;
-        // The build output is inside the repository, so the loop finds the root.
-        while (!File.Exists(Path.Combine(root, "RaftLog.sln")))
-            root = Path.GetDirectoryName(root)!;
-        var run = WithoutLayout(File.ReadAllText(Path.Combine(root, test)));
+        var run = WithoutLayout(Repository.Read(test));
         var shown = Code()
-            .Matches(File.ReadAllText(Path.Combine(root, readme)))
+            .Matches(Repository.Read(readme))
             .Select(static m => m.Groups[1].Value)
             .ToList();
 
@@ -26,7 +22,7 @@ internal static partial class ReadmeCode
 
     private static string WithoutLayout(string code) => Layout().Replace(code, "");
 
-    /// <summary>Whole programs, which begin with their usings, are run by <c>tests/system/RaftLog.Snippets</c>.</summary>
+    /// <summary>Whole programs, which begin with their usings, are run by <c>RaftLog.Snippets</c>.</summary>
     [GeneratedRegex("```csharp\n(?!using [A-Z])(.*?)```", RegexOptions.Singleline)]
     private static partial Regex Code();
 

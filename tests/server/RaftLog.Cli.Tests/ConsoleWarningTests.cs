@@ -9,10 +9,7 @@ public partial class ConsoleWarningTests
     [Fact]
     public void The_console_warns_of_the_same_configs_as_the_CLI()
     {
-        var root = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(root, "RaftLog.sln")))
-            root = Path.GetDirectoryName(root)!; // the build output is inside the repository
-        var source = File.ReadAllText(Path.Combine(root, "src/RaftLog.Console/src/pages/edit-config.ts"));
+        var source = Repository.Read("src/RaftLog.Console/src/pages/edit-config.ts");
 
         var listed = RetentionConfigs().Match(source).Groups["name"].Captures.Select(static name => name.Value);
 

@@ -144,7 +144,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
 
         var connecting = client.ConnectAsync(Ct);
         clock.Advance(TimeSpan.FromSeconds(2));
-        await TestCluster.EventuallyAsync(() => broker.Proxy.Requests.GetValueOrDefault(ApiKey.ApiVersions) > before);
+        await BrokerCluster.EventuallyAsync(() => broker.Proxy.Requests.GetValueOrDefault(ApiKey.ApiVersions) > before);
         clock.Advance(TimeSpan.FromSeconds(9));
         broker.Proxy.ReleaseHeldResponses();
         await connecting;

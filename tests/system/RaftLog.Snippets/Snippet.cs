@@ -28,10 +28,7 @@ public sealed partial record Snippet(string Page, int Line, string Section, stri
     /// <summary>Returns the snippets of all pages that users read.</summary>
     internal static List<Snippet> FindAll()
     {
-        var root = AppContext.BaseDirectory;
-        // The build output is inside the repository, so the loop finds the root.
-        while (!File.Exists(Path.Combine(root, "RaftLog.sln")))
-            root = Path.GetDirectoryName(root)!;
+        var root = TestKit.Repository.Root;
         string[] folders = ["docs", "clients"];
         return
         [

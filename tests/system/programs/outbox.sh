@@ -8,7 +8,7 @@ broker=$(realpath "${1:?usage: outbox.sh BROKER CLI [TRANSFERS]}") cli=$(realpat
 . "$(dirname "$0")/../interop/kafka.sh"
 . "$(dirname "$0")/postgres.sh"
 cd "$work" || exit
-built() { echo "$repository/tests/system/$1/bin/Release/net10.0/$1"; }
+built() { echo "$repository/tests/$1/$2/bin/Release/net10.0/$2"; }
 instances=(payments-1 payments-2 ledger-1 ledger-2) accounts=100
 
 sql() { psql -X -A -t -d "${run}_$1" -c "$2"; }
@@ -16,7 +16,7 @@ sql() { psql -X -A -t -d "${run}_$1" -c "$2"; }
 start_instance() {
   local service=${1%-*}
   [ ! -e "$1.log" ] || cat "$1.log" >>"$run.log"
-  launch "$1" "$(built RaftLog.Transfers)" "$service" "$postgres;Database=${run}_$service" "$bootstrap" $((transfers / accounts))
+  launch "$1" "$(built system RaftLog.Transfers)" "$service" "$postgres;Database=${run}_$service" "$bootstrap" $((transfers / accounts))
   await_line "$1" 'Application started'
 }
 
@@ -92,7 +92,7 @@ move() {
 }
 
 require "PostgreSQL starts" start_postgres max_connections=200 idle_in_transaction_session_timeout=20s
-check "the package's tests pass with PostgreSQL" env RAFTLOG_POSTGRES="$postgres" "$(built RaftLog.Client.EntityFrameworkCore.Tests)"
+check "the package's tests pass with PostgreSQL" env RAFTLOG_POSTGRES="$postgres" "$(built server RaftLog.Client.Tests)" --filter-namespace '*.EntityFrameworkCore'
 
 plan_cluster --set topicDefaults.default.replication.factor=3
 require "the brokers start" start_nodes 1 2 3

@@ -45,10 +45,10 @@ run_tests() {
   [ -n "$counts" ]
 }
 
-# tests PROJECT CLASS...: runs the test classes and counts each test. The classes skip tests that cannot run on Windows
+# tests FOLDER CLASS...: runs the test classes and counts each test. The classes skip tests that cannot run on Windows
 # or under Wine.
 tests() {
-  local project=$1 folder=tests/$1/bin/Release/net10.0/win-x64 filter=() class counts
+  local project=${1#*/} folder=tests/$1/bin/Release/net10.0/win-x64 filter=() class counts
   shift
   # Wine 8 breaks dynamically generated methods, such as reflection invoke stubs.
   grep -q ForceInterpretedInvoke "$folder/$project.runtimeconfig.json" ||
@@ -65,13 +65,13 @@ tests() {
 }
 
 build "RaftLog.Storage.Tests" dotnet build tests/core/RaftLog.Storage.Tests
-build "RaftLog.Testing.Tests" dotnet build tests/server/RaftLog.Testing.Tests
+build "RaftLog.Client.Tests" dotnet build tests/server/RaftLog.Client.Tests
 build "the broker" dotnet publish broker -p:PublishAot=false -o "$work/broker"
 WINEDLLOVERRIDES="mscoree,mshtml,winemenubuilder.exe=" "$wine" wineboot -i >"$work/wineboot" 2>&1
 "$wine" winecfg -v win10 >>"$work/wineboot" 2>&1
 
-tests RaftLog.Storage.Tests Disks.PosixDiskContractTests Disks.WindowsFilesTests RealFilesTests
-tests RaftLog.Testing.Tests EmbeddedBrokerTests FolderTests CrashTests TestClusterTests
+tests core/RaftLog.Storage.Tests Disks.PosixDiskContractTests Disks.WindowsFilesTests RealFilesTests
+tests server/RaftLog.Client.Tests Testing.{EmbeddedBrokerTests,FolderTests,CrashTests,TestClusterTests}
 
 # Run the Linux suite against the Windows broker. Under Wine 8, the broker hangs within seconds if the JIT replaces
 # running code with optimized code.

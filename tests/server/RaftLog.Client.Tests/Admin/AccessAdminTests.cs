@@ -57,7 +57,7 @@ public class AccessAdminTests
         );
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() =>
-            producer.SendAsync("orders", "k", "v", ct: Ct).AsTask().WaitAsync(TestCluster.WaitTimeout, Ct)
+            producer.SendAsync("orders", "k", "v", ct: Ct).AsTask().WaitAsync(BrokerCluster.WaitTimeout, Ct)
         );
 
         Assert.Equal((ErrorCode.ClusterAuthorizationFailed, false), (failure.ErrorCode, failure.IsRetriable));
@@ -83,7 +83,7 @@ public class AccessAdminTests
         );
         await Assert.ThrowsAsync<RaftLogException>(ReadAsync);
         await Assert.ThrowsAsync<RaftLogException>(ReadAsync);
-        await TestCluster.EventuallyAsync(() => Volatile.Read(ref denials) > 2);
+        await BrokerCluster.EventuallyAsync(() => Volatile.Read(ref denials) > 2);
 
         await admin.Admin.CreateAclsAsync([new("User:anna", AclOperation.Read, AclResource.Group, "billing")], Ct);
         await using var producer = admin.CreateProducer<string, string>();

@@ -20,7 +20,7 @@ public class ConsumerFailoverTests
     [Fact]
     public async Task No_record_is_lost_to_a_group_while_leaders_and_its_coordinator_die()
     {
-        await using var cluster = new TestCluster(3);
+        await using var cluster = new BrokerCluster(3);
         await Task.WhenAll(Enumerable.Range(1, 3).Select(id => cluster.StartAsync(id, Hurry)));
         await using var client = new RaftLogClient(
             string.Join(',', cluster.Brokers.Select(static b => b.BootstrapServers))

@@ -15,7 +15,7 @@ public class LeaderChangeTests
     [Fact]
     public async Task Records_are_written_once_and_in_order_while_leaders_die()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await using var client = new RaftLogClient(
             string.Join(',', cluster.Brokers.Select(static b => b.BootstrapServers))
         );
@@ -56,7 +56,7 @@ public class LeaderChangeTests
     [Fact]
     public async Task The_client_switches_from_an_unresponsive_leader_to_its_successor()
     {
-        await using var cluster = new TestCluster(3);
+        await using var cluster = new BrokerCluster(3);
         var proxies = Enumerable.Range(0, 3).Select(static _ => new FaultProxy()).ToList();
         await Task.WhenAll(
             proxies.Select(
@@ -90,12 +90,12 @@ public class LeaderChangeTests
         var end = client.Admin.ListOffsetsAsync("t", Position.End, Ct);
         var next = records.MoveNextAsync().AsTask();
         cluster.Network.Isolate(leader, [.. Enumerable.Range(1, 3).Where(i => i != leader)]);
-        var sent = await producer.SendAsync("t", "k", 1, ct: Ct).AsTask().WaitAsync(TestCluster.WaitTimeout, Ct);
+        var sent = await producer.SendAsync("t", "k", 1, ct: Ct).AsTask().WaitAsync(BrokerCluster.WaitTimeout, Ct);
 
         Assert.Equal(1, sent.Offset);
-        Assert.True(await next.WaitAsync(TestCluster.WaitTimeout, Ct));
+        Assert.True(await next.WaitAsync(BrokerCluster.WaitTimeout, Ct));
         Assert.Equal(1, records.Current.Value);
-        Assert.InRange((await end.WaitAsync(TestCluster.WaitTimeout, Ct))[0], 1, 2);
+        Assert.InRange((await end.WaitAsync(BrokerCluster.WaitTimeout, Ct))[0], 1, 2);
         foreach (var proxy in proxies)
             await proxy.DisposeAsync();
     }

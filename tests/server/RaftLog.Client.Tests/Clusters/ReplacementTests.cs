@@ -13,7 +13,7 @@ public class ReplacementTests
     [Fact]
     public async Task A_new_broker_replaces_another_as_replica_and_voter_before_it_is_unregistered()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await using var client = new RaftLogClient(cluster[1].BootstrapServers);
         var admin = client.Admin;
         await admin.CreateTopicAsync(new("t") { Partitions = 1, ReplicationFactor = 3 }, ct: Ct);
@@ -49,7 +49,7 @@ public class ReplacementTests
     [Fact]
     public async Task A_reassignment_to_an_offline_broker_is_listed_until_cancelled()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await using var client = new RaftLogClient(
             string.Join(',', cluster.Brokers.Select(static b => b.BootstrapServers))
         );

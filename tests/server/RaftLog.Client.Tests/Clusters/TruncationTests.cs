@@ -14,7 +14,7 @@ public class TruncationTests
     [Fact]
     public async Task A_group_reads_the_new_records_at_offsets_that_it_had_passed()
     {
-        await using var cluster = new TestCluster(1);
+        await using var cluster = new BrokerCluster(1);
         await cluster.StartAsync(1);
         var logs = new RecordingLogs();
         await using var earlier = new RaftLogClient(cluster.Brokers.Single().BootstrapServers);

@@ -82,7 +82,7 @@ public abstract class LingerTests(BrokerUnderTest broker)
         Producer<string, int> producer,
         string topic,
         RecordOptions options = default
-    ) => producer.SendAsync(topic, "k", 0, options, Ct).AsTask().WaitAsync(TestCluster.WaitTimeout, Ct);
+    ) => producer.SendAsync(topic, "k", 0, options, Ct).AsTask().WaitAsync(BrokerCluster.WaitTimeout, Ct);
 }
 
 public class LingerTestsOnRaftLog(RaftLogBroker broker) : LingerTests(broker), IClassFixture<RaftLogBroker>;

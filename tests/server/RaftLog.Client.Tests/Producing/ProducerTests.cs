@@ -261,7 +261,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
             producer
                 .SendAsync(BrokerUnderTest.NewTopic(), "k", "v", ct: Ct)
                 .AsTask()
-                .WaitAsync(TestCluster.WaitTimeout, Ct)
+                .WaitAsync(BrokerCluster.WaitTimeout, Ct)
         );
         broker.Proxy.ClearFaults(ApiKey.Metadata);
 
@@ -281,7 +281,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
             producer
                 .SendAsync(BrokerUnderTest.NewTopic(), "k", "v", ct: Ct)
                 .AsTask()
-                .WaitAsync(TestCluster.WaitTimeout, Ct)
+                .WaitAsync(BrokerCluster.WaitTimeout, Ct)
         );
         broker.Proxy.ClearFaults(ApiKey.Metadata);
 
@@ -352,7 +352,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         foreach (var delivery in deliveries)
             await Assert.ThrowsAsync<RaftLogException>(() => delivery.AsTask(Ct));
         broker.Proxy.ReleaseHeldResponses();
-        await TestCluster.EventuallyAsync(() => client.Core.Memory.HeldBytes == 0);
+        await BrokerCluster.EventuallyAsync(() => client.Core.Memory.HeldBytes == 0);
     }
 
     [Fact]
@@ -377,7 +377,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         Assert.NotEqual(0, client.Core.Memory.HeldBytes);
         broker.Proxy.ReleaseHeldResponses();
 
-        await TestCluster.EventuallyAsync(() => client.Core.Memory.HeldBytes == 0);
+        await BrokerCluster.EventuallyAsync(() => client.Core.Memory.HeldBytes == 0);
     }
 
     [Fact]

@@ -119,7 +119,7 @@ public abstract class ReaderTests(BrokerUnderTest broker)
             .Take(Records)
             .ToListAsync(Ct)
             .AsTask()
-            .WaitAsync(TestCluster.WaitTimeout, Ct);
+            .WaitAsync(BrokerCluster.WaitTimeout, Ct);
 
         Assert.Equal(Enumerable.Range(0, Records), records.Select(static r => r.Value).Order());
     }

@@ -21,7 +21,7 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
         await using var client = new RaftLogClient(Options(proxy, Plain(AuthenticatingProxy.Password)));
         await client.ConnectAsync(Ct);
 
-        await TestCluster.EventuallyAsync(() => proxy.Logins >= 3);
+        await BrokerCluster.EventuallyAsync(() => proxy.Logins >= 3);
         await client.ConnectAsync(Ct);
 
         Assert.Equal(1, proxy.Connections);
@@ -137,7 +137,7 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
         );
 
         var opening = client.Core.ProduceConnections.GetAsync(new BrokerAddress("localhost", proxy.Port), Ct);
-        await asked.Task.WaitAsync(TestCluster.WaitTimeout, Ct);
+        await asked.Task.WaitAsync(BrokerCluster.WaitTimeout, Ct);
         clock.Advance(client.Options.ConnectTimeout);
         var failure = await Assert.ThrowsAsync<CallFailedException>(() => opening);
         token.SetResult(AuthenticatingProxy.Token);

@@ -269,7 +269,7 @@ public sealed class ApiAccessTests : IDisposable
             GroupId = "g",
             Topics = [new() { Name = "hers", Partitions = [new()] }, new() { Name = "secret", Partitions = [new()] }],
         };
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
         {
             await kafka.RoundTripAsync(
                 ApiKey.FindCoordinator,

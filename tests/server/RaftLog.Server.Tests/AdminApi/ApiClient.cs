@@ -12,7 +12,7 @@ namespace RaftLog.Server.Tests.AdminApi;
 internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler = null) : IDisposable
 {
     internal HttpClient Http { get; } =
-        new(handler ?? new SocketsHttpHandler { UseProxy = false, Expect100ContinueTimeout = TestCluster.WaitTimeout })
+        new(handler ?? new SocketsHttpHandler { UseProxy = false, Expect100ContinueTimeout = BrokerCluster.WaitTimeout })
         {
             BaseAddress = new Uri(
                 $"{(broker.IsAdminEncrypted ? "https" : "http")}://127.0.0.1:{broker.AdminEndpoint.Port}/api/v1/"
@@ -50,7 +50,7 @@ internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler
     internal async Task<Reply> SettledAsync(string path, string? json = null, Action<HttpRequestMessage>? alter = null)
     {
         Reply? reply = null;
-        await TestCluster.EventuallyAsync(
+        await BrokerCluster.EventuallyAsync(
             async () => (reply = await SendAsync(path, json, alter)).Status != HttpStatusCode.ServiceUnavailable,
             $"an answer to {path}"
         );
@@ -68,7 +68,7 @@ internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler
         Reply? reply = null;
         try
         {
-            await TestCluster.EventuallyAsync(async () =>
+            await BrokerCluster.EventuallyAsync(async () =>
             {
                 reply = await SendAsync(path);
                 return reply.Status == HttpStatusCode.OK
@@ -93,7 +93,7 @@ internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler
     internal async Task CreateAsync(string topic, int partitions = 1, int replicas = 1)
     {
         var creation = $$"""{"name":"{{topic}}","partitions":{{partitions}},"replicationFactor":{{replicas}}}""";
-        await TestCluster.EventuallyAsync(
+        await BrokerCluster.EventuallyAsync(
             async () =>
                 (await SendAsync("topics", creation)).Status is HttpStatusCode.Created or HttpStatusCode.Conflict,
             creation

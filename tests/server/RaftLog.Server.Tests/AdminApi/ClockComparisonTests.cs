@@ -17,7 +17,7 @@ public sealed class ClockComparisonTests
         await using var comparison = new ClockComparison(null!, null!, null!, time, logs);
         comparison.Start();
 
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
         {
             time.Advance(TimeSpan.FromMinutes(1));
             return logs.Of(LogLevel.Error).Length >= 2;

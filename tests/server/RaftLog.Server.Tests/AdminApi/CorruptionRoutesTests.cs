@@ -87,22 +87,22 @@ public sealed class CorruptionRoutesTests
         using var api = new ApiClient(topic.Nodes[1]);
 
         // The other running broker is awaited too, until it has responded.
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
             Assert.Single((await topic.FindAsync(CorruptRangeState.AwaitingReplicas, 1)).Ranges).AwaitedBrokers is [3]
         );
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
             (await api.SettledAsync(Discard, OneToThree)).Text.Contains("Start broker 3", StringComparison.Ordinal)
         );
 
         await topic.StartAsync(3);
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
         {
             var leader = (await topic.FindAsync(CorruptRangeState.Lost, 1)).Leader;
             using var follower = new ApiClient(topic.Nodes[(leader % 3) + 1]);
             return (await follower.SendAsync(Discard, OneToThree)).Status == System.Net.HttpStatusCode.OK;
         });
 
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
             await topic.FetchAsync(1) is { ErrorCode: ErrorCode.None } fetched && fetched.Values() is ["last"]
         );
     }

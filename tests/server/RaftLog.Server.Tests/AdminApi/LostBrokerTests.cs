@@ -21,7 +21,7 @@ public sealed class LostBrokerTests
     [Fact]
     public async Task A_share_groups_lag_is_unknown_while_a_partition_has_no_leader()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         using var api = new ApiClient(cluster[1]);
         await using var kafka = new TransactionCluster(cluster);
         await api.CreateAsync("safe", replicas: 3);
@@ -58,7 +58,7 @@ public sealed class LostBrokerTests
     [Fact]
     public async Task The_group_list_reports_stale_metadata_that_lacks_the_offsets_topic()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         using var api = new ApiClient(cluster[1]);
 
         await cluster.KillAsync(2);
@@ -71,13 +71,13 @@ public sealed class LostBrokerTests
     [Fact]
     public async Task Responses_omit_a_lost_broker_and_report_the_omission()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         using var api = new ApiClient(cluster[1]);
         await api.CreateAsync("safe", partitions: 3, replicas: 3);
         await using var kafka = new TransactionCluster(cluster);
         await kafka.CreateAsync("lost", 3);
         await api.GetAsync<RecordPage>("topics/lost/records");
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
         {
             // Another broker may have won the first election, and leadership does not return automatically.
             await kafka.RoundTripAsync<ElectLeadersResponse>(AdminRequests.Elect(0, "safe", 0, 1, 2), 2, static _ =>
@@ -142,14 +142,14 @@ public sealed class LostBrokerTests
     [Fact]
     public async Task DescribeTopicPartitions_shows_a_lost_majority_without_a_controller()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await using var kafka = new TransactionCluster(cluster);
         await cluster.CreateAsync("led-here", 1, 2, 3);
         await cluster.CreateAsync("led-there", 2, 3, 1);
 
         await Task.WhenAll(cluster.KillAsync(2), cluster.KillAsync(3));
 
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
             (
                 await kafka.RoundTripAsync<DescribeTopicPartitionsResponse>(
                     new DescribeTopicPartitionsRequest(),
@@ -171,7 +171,7 @@ public sealed class LostBrokerTests
         bool hasStatus
     )
     {
-        await using var cluster = await TestCluster.FormedAsync(1);
+        await using var cluster = await BrokerCluster.FormedAsync(1);
         await using var kafka = new TransactionCluster(cluster);
 
         var response = await kafka.RoundTripAsync<DescribeClusterResponse>(

@@ -251,7 +251,7 @@ public sealed class ManagementAccessTests : IAsyncDisposable
         return root;
 
         Task SendAsync(ApiKey api, IWireMessage request, short version) =>
-            TestCluster.EventuallyAsync(async () =>
+            BrokerCluster.EventuallyAsync(async () =>
                 ResponseInspector.ErrorsIn(await kafka.RoundTripAsync(api, request, version)).Length == 0
             );
     }

@@ -11,7 +11,7 @@ namespace RaftLog.Server.Tests.AdminApi;
 [Collection(SharedCluster.Name)]
 public sealed partial class OpenApiTests(SharedCluster cluster)
 {
-    private static readonly string Root = ConfigurationReferenceTests.RepositoryRoot();
+    private static readonly string Root = Repository.Root;
 
     [Fact]
     public async Task The_served_document_matches_the_routes()

@@ -57,7 +57,7 @@ public sealed class RouteCostTests
     [Slow(SlowBecause.Exhaustive)]
     public async Task The_largest_request_of_each_route_stays_within_the_limits()
     {
-        await using var source = await TestCluster.FormedAsync(1, isSteady: true);
+        await using var source = await BrokerCluster.FormedAsync(1, isSteady: true);
         using var sourceApi = new ApiClient(source[1]);
         await sourceApi.CreateAsync("payment");
         await using var cluster = new SharedCluster { MirrorSources = { ["m"] = $"{source[1].KafkaEndpoints[0]}" } };

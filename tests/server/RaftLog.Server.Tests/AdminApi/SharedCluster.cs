@@ -15,7 +15,7 @@ public sealed class SharedCluster : IAsyncLifetime
 
     private readonly List<ApiClient> _clients = [];
 
-    internal TransactionCluster Kafka { get; } = new(new TestCluster(3) { IsSteady = true });
+    internal TransactionCluster Kafka { get; } = new(new BrokerCluster(3) { IsSteady = true });
 
     /// <summary>The items of each broker's <c>mirrorSources</c>: names and bootstrap servers.</summary>
     internal Dictionary<string, string> MirrorSources { get; } = [];
@@ -41,7 +41,7 @@ public sealed class SharedCluster : IAsyncLifetime
                             options.MirrorSources.Add(new() { Name = name, BootstrapServers = servers });
                     }))
         );
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             Kafka.Nodes.Brokers.All(static broker =>
                 broker.Member.Metadata.Image.Brokers.Values.Count(static each => !each.IsFenced) == 3
             )
@@ -69,7 +69,7 @@ public sealed class SharedCluster : IAsyncLifetime
     internal async Task CreateAsync(string topic, int partitions = 1, int replicas = 1)
     {
         await Api.CreateAsync(topic, partitions, replicas);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             Kafka.Nodes.Brokers.All(broker => broker.Member.Metadata.Image.TopicsByName.ContainsKey(topic))
         );
     }

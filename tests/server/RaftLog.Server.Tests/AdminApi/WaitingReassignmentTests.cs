@@ -14,7 +14,7 @@ public sealed class WaitingReassignmentTests
     public async Task A_blocked_reassignment_is_explained_and_can_be_cancelled_while_the_broker_is_down()
     {
         const string Question = "explain/partitions/orders/0?watchMs=100";
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         using var api = new ApiClient(cluster[1]);
         await cluster.CreateAsync("orders", 1, 2, 3);
         await cluster.KillAsync(2);
@@ -53,7 +53,7 @@ public sealed class WaitingReassignmentTests
     [Fact]
     public async Task A_reassignment_that_waits_for_maintenance_mode_to_end_is_explained()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         using var api = new ApiClient(cluster[1]);
         await cluster.CreateAsync("orders", 1);
         await cluster.DecideAsync(static machine =>

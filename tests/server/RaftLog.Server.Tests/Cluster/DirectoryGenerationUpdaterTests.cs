@@ -11,7 +11,7 @@ public sealed class DirectoryGenerationUpdaterTests
     [Fact]
     public async Task Writes_advance_the_directory_generation_and_peers_record_it()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         var generationUpdater = cluster[1].Node.GenerationUpdater!;
         var before = DirectoryGeneration.Load(cluster.DiskOf(1)).Current;
 
@@ -33,7 +33,7 @@ public sealed class DirectoryGenerationUpdaterTests
     public async Task A_start_on_a_full_disk_stores_the_generation_that_it_reports_to_peers()
     {
         var disk = new SimulatedDisk(1);
-        await using var cluster = new TestCluster(3) { OwnDisk = id => id == 3 ? disk : null };
+        await using var cluster = new BrokerCluster(3) { OwnDisk = id => id == 3 ? disk : null };
         await cluster.StartAllAsync(1, 2, 3);
         await cluster.StopAsync(3);
         using (var reserve = disk.Open(DiskReserve.Path, DiskOpenMode.OpenOrCreate))
@@ -58,11 +58,11 @@ public sealed class DirectoryGenerationUpdaterTests
             () => generation.RecordPeer(peer, incarnation: Guid.NewGuid(), 8),
             TestContext.Current.CancellationToken
         );
-        await TestCluster.EventuallyAsync(() => disk.IsBlocking);
+        await BrokerCluster.EventuallyAsync(() => disk.IsBlocking);
 
         var read = Task.Run(() => (generation.HighestBefore(peer, Guid.NewGuid()), generation.HasRecorded(peer, 8)));
 
-        Assert.Equal((7, false), await read.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken));
+        Assert.Equal((7, false), await read.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken));
         disk.Resume();
         await write;
         Assert.True(generation.HasRecorded(peer, 8));

@@ -13,7 +13,7 @@ public class ConfigurationReferenceTests
     [Fact]
     public void Reference_lists_every_key_with_its_default()
     {
-        var path = Path.Combine(RepositoryRoot(), "docs", "reference", "configuration.md");
+        var path = Path.Combine(Repository.Root, "docs", "reference", "configuration.md");
         var text = File.ReadAllText(path);
         var start = text.IndexOf(BlockStart, StringComparison.Ordinal) + BlockStart.Length;
         var end = text.IndexOf(BlockEnd, StringComparison.Ordinal);
@@ -28,7 +28,7 @@ public class ConfigurationReferenceTests
     [Fact]
     public void Schema_for_editors_knows_the_same_keys()
     {
-        var path = Path.Combine(RepositoryRoot(), "broker.schema.json");
+        var path = Path.Combine(Repository.Root, "broker.schema.json");
         var expected = ConfigurationReference.JsonSchema();
 
         Rewrite(path, expected);
@@ -47,7 +47,7 @@ public class ConfigurationReferenceTests
     [Fact]
     public void Sample_file_shows_every_key_and_changes_no_default()
     {
-        var text = File.ReadAllText(Path.Combine(RepositoryRoot(), "broker.yaml"));
+        var text = File.ReadAllText(Path.Combine(Repository.Root, "broker.yaml"));
 
         var sample = BrokerConfiguration.Parse("broker.yaml", text, [], []);
 
@@ -81,17 +81,5 @@ public class ConfigurationReferenceTests
     {
         if (Environment.GetEnvironmentVariable("RAFTLOG_REWRITE") == "1")
             File.WriteAllText(path, text);
-    }
-
-    internal static string RepositoryRoot()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "RaftLog.sln")))
-        {
-            folder = folder.Parent
-                ?? throw new InvalidOperationException("RaftLog.sln is in no parent of the test's folder");
-        }
-
-        return folder.FullName;
     }
 }

@@ -34,7 +34,7 @@ public class DeploymentSamplesTests
     {
         const string Begin = "\n```yaml\n";
         var page = File.ReadAllText(
-            Path.Combine(ConfigurationReferenceTests.RepositoryRoot(), "docs", "operating", name)
+            Path.Combine(Repository.Root, "docs", "operating", name)
         );
         var samples = page.Split(Begin)
             .Skip(1)
@@ -143,5 +143,5 @@ public class DeploymentSamplesTests
         At(node, path) is YamlScalarNode { Value: { } value } ? value : "";
 
     private static string Read(string name) =>
-        File.ReadAllText(Path.Combine(ConfigurationReferenceTests.RepositoryRoot(), "docs", "deploy", name));
+        File.ReadAllText(Path.Combine(Repository.Root, "docs", "deploy", name));
 }

@@ -13,8 +13,8 @@ public sealed class MetaPropertiesTests
     [Fact]
     public async Task A_broker_writes_its_identity_to_its_data_directory()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
-        await TestCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Count == 3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
+        await BrokerCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Count == 3);
 
         var text = Read(cluster.DiskOf(2));
 

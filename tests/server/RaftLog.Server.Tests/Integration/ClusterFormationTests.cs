@@ -13,14 +13,14 @@ public sealed class ClusterFormationTests
     [InlineData(5)]
     public async Task Seeds_form_one_cluster_and_see_one_image(int seeds)
     {
-        await using var cluster = await TestCluster.FormedAsync(seeds);
+        await using var cluster = await BrokerCluster.FormedAsync(seeds);
 
         await cluster.ControllerAsync();
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b => b.Member.Metadata.Image.Brokers.Count == seeds)
         );
         Assert.Single(cluster.Brokers.Select(b => b.Member.Metadata.ClusterId).Distinct());
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b => b.Member.Metadata.Image.Brokers.Values.All(r => !r.IsFenced))
         );
         Assert.Equal(Enumerable.Range(1, seeds), [.. cluster.Image(1).MetadataVoters]);
@@ -34,11 +34,11 @@ public sealed class ClusterFormationTests
     [Fact]
     public async Task A_missing_seed_blocks_formation_and_is_named_in_the_log()
     {
-        await using var cluster = new TestCluster(seeds: 3);
+        await using var cluster = new BrokerCluster(seeds: 3);
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var starts = new[] { cluster.StartAsync(1, giveUp), cluster.StartAsync(2, giveUp) };
 
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Log.HasMessage(
                 "forming a cluster needs all seeds; unreachable: 3 [3 (127.0.0.1:19003: connection refused)]"
             )
@@ -54,9 +54,9 @@ public sealed class ClusterFormationTests
     [Fact]
     public async Task The_last_seed_completes_the_formation()
     {
-        await using var cluster = new TestCluster(seeds: 3);
+        await using var cluster = new BrokerCluster(seeds: 3);
         var first = cluster.StartAllAsync(1, 2);
-        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("unreachable: 3"));
+        await BrokerCluster.EventuallyAsync(() => cluster.Log.HasMessage("unreachable: 3"));
 
         await cluster.StartAsync(3);
         await first;
@@ -67,7 +67,7 @@ public sealed class ClusterFormationTests
     [Fact]
     public async Task All_brokers_restarted_are_the_same_cluster_with_the_same_metadata()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         var id = cluster[1].Member.Metadata.ClusterId;
         await cluster[2].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
         foreach (var node in (int[])[1, 2, 3])
@@ -76,7 +76,7 @@ public sealed class ClusterFormationTests
         await cluster.StartAllAsync(1, 2, 3);
 
         Assert.All(cluster.Brokers, b => Assert.Equal(id, b.Member.Metadata.ClusterId));
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders"))
         );
     }
@@ -84,13 +84,13 @@ public sealed class ClusterFormationTests
     [Fact]
     public async Task A_seed_restarted_alone_waits_for_a_majority_and_forms_nothing()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         var id = cluster[1].Member.Metadata.ClusterId;
         foreach (var node in (int[])[1, 2, 3])
             await cluster.KillAsync(node);
 
         var first = cluster.StartAsync(1);
-        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("No controller is reachable"));
+        await BrokerCluster.EventuallyAsync(() => cluster.Log.HasMessage("No controller is reachable"));
         Assert.False(first.IsCompleted);
         await cluster.StartAsync(2);
 
@@ -100,8 +100,8 @@ public sealed class ClusterFormationTests
     [Fact]
     public async Task A_wiped_seed_returns_as_a_non_member_and_votes_once_it_is_added_again()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
-        await TestCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Count == 3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
+        await BrokerCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Count == 3);
         var id = cluster[1].Member.Metadata.ClusterId;
         var before = cluster.Image(1).Brokers[3].NodeUuid;
         await cluster.KillAsync(3);
@@ -112,7 +112,7 @@ public sealed class ClusterFormationTests
         Assert.Equal(id, cluster[3].Member.Metadata.ClusterId);
         var after = cluster.Image(3).Brokers[3].NodeUuid;
         Assert.NotEqual(before, after);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b =>
                 b.Member.Metadata.Status.Configuration is { IsJoint: false } c
                 && c.IsVoter(new(new(3), after))
@@ -122,13 +122,13 @@ public sealed class ClusterFormationTests
         Assert.True(cluster.Log.HasMessage("metadata quorum: removing 3"));
         Assert.True(cluster.Log.HasMessage("metadata quorum: 3 joining as learner"));
         // The promotion is logged after it completes, so other brokers may see it first.
-        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("metadata quorum: 3 promoted to voter"));
+        await BrokerCluster.EventuallyAsync(() => cluster.Log.HasMessage("metadata quorum: 3 promoted to voter"));
     }
 
     [Fact]
     public async Task Two_wiped_seeds_of_three_never_form_a_new_cluster()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         var id = cluster[3].Member.Metadata.ClusterId;
         foreach (var node in (int[])[1, 2, 3])
             await cluster.KillAsync(node);
@@ -139,9 +139,9 @@ public sealed class ClusterFormationTests
         // While the third seed is down, they wait for it. Once it is up, they are non-members of its cluster, which has
         // no majority.
         var starts = new List<Task> { cluster.StartAsync(1, giveUp), cluster.StartAsync(2, giveUp) };
-        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("unreachable: 3"));
+        await BrokerCluster.EventuallyAsync(() => cluster.Log.HasMessage("unreachable: 3"));
         starts.Add(cluster.StartAsync(3, giveUp));
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Log.Lines.Count(l => l.Contains("No controller is reachable", StringComparison.Ordinal)) >= 3
         );
 
@@ -159,8 +159,8 @@ public sealed class ClusterFormationTests
     [Fact]
     public async Task A_broker_of_another_cluster_is_refused_with_a_reason()
     {
-        await using var other = await TestCluster.FormedAsync(3);
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var other = await BrokerCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.KillAsync(3);
         await other.KillAsync(3);
         MemoryDisk foreign = other.DiskOf(3);
@@ -169,7 +169,7 @@ public sealed class ClusterFormationTests
 
         // Broker 3 belongs to another formed cluster, whose members are not reachable here.
         var start = cluster.StartAsync(3, giveUp);
-        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("No controller is reachable"));
+        await BrokerCluster.EventuallyAsync(() => cluster.Log.HasMessage("No controller is reachable"));
 
         Assert.False(start.IsCompleted);
         Assert.DoesNotContain(cluster.Brokers, b => b.Member.Metadata.ClusterId == other[1].Member.Metadata.ClusterId);
@@ -180,7 +180,7 @@ public sealed class ClusterFormationTests
     [Fact]
     public async Task A_broker_with_the_wrong_configured_cluster_id_does_not_join()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.KillAsync(3);
         cluster.Wipe(3);
 
@@ -194,7 +194,7 @@ public sealed class ClusterFormationTests
     [Fact]
     public async Task A_member_started_without_its_seeds_reports_it_and_keeps_its_generation()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.KillAsync(2);
         var generation = DirectoryGeneration.Load(cluster.DiskOf(2)).Current;
 
@@ -213,7 +213,7 @@ public sealed class ClusterFormationTests
     [Fact]
     public async Task A_standalone_broker_forms_and_keeps_its_own_cluster()
     {
-        await using var cluster = new TestCluster(seeds: 0);
+        await using var cluster = new BrokerCluster(seeds: 0);
         var id = (await cluster.StartAsync(1)).Member.Metadata.ClusterId;
         await cluster.StopAsync(1);
 

@@ -15,7 +15,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_killed_controller_has_a_successor_and_decisions_go_on()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         var before = await cluster.ControllerAsync();
         await cluster.KillAsync(before);
 
@@ -24,7 +24,7 @@ public sealed class ClusterMembershipTests
 
         Assert.Equal(ErrorCode.None, created["orders"].Error);
         Assert.NotEqual(before, await cluster.ControllerAsync());
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders"))
         );
     }
@@ -32,7 +32,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_request_that_cannot_be_decided_fails_and_the_controller_goes_on()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         var controller = await cluster.ControllerAsync();
         var metadata = cluster[controller].Member.Metadata;
 
@@ -55,7 +55,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task Any_broker_gets_producer_ids_that_nobody_else_has()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
 
         var ids = new HashSet<long>();
         foreach (var broker in cluster.Brokers)
@@ -72,7 +72,7 @@ public sealed class ClusterMembershipTests
         var ids = new List<long>();
         for (var i = 0; i < 2; i++)
         {
-            await using var cluster = await TestCluster.FormedAsync(1);
+            await using var cluster = await BrokerCluster.FormedAsync(1);
             var metadata = cluster.Brokers.Single().Member.Metadata;
             ids.Add((await metadata.NextProducerIdAsync(TestContext.Current.CancellationToken)).ProducerId);
         }
@@ -83,7 +83,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_created_topic_is_visible_on_the_responding_broker_once_the_response_arrives()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         foreach (var broker in cluster.Brokers)
         {
             var name = $"topic-{broker.Member.Metadata.SelfId}";
@@ -100,7 +100,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task An_internal_topic_waits_for_enough_brokers_for_its_replication_factor()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
 
         var created = await cluster[2]
             .Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
@@ -112,11 +112,11 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task Partitions_open_on_their_replicas_and_the_image_learns_who_leads_them()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
 
         await cluster[1]
             .Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Node.Host.Partitions.Any()));
+        await BrokerCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Node.Host.Partitions.Any()));
 
         await cluster.EverywhereAsync("__consumer_offsets", static p => !p.Leader.IsNone && p.State.InSync.Length == 3);
         var led = cluster.Image(1).TopicsByName["__consumer_offsets"].Partitions;
@@ -133,18 +133,18 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_silent_broker_is_fenced_and_is_unfenced_when_heartbeats_resume()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         var controller = await cluster.ControllerAsync();
         var silent = controller == 3 ? 2 : 3;
-        await TestCluster.EventuallyAsync(() => cluster.Image(controller).Brokers.Values.All(b => !b.IsFenced));
+        await BrokerCluster.EventuallyAsync(() => cluster.Image(controller).Brokers.Values.All(b => !b.IsFenced));
 
         cluster.Network.Isolate(silent, [.. new[] { 1, 2, 3 }.Where(n => n != silent)]);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Image(controller).Brokers.Values.All(b => b.IsFenced == (b.Id.Value == silent))
         );
 
         cluster.Network.Heal();
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b => !b.Member.Metadata.Image.Brokers[silent].IsFenced)
         );
     }
@@ -152,7 +152,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_broker_that_stops_without_a_controller_logs_the_reason()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.KillAsync(1);
         await cluster.KillAsync(2);
 
@@ -164,32 +164,32 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_stopping_broker_is_fenced_immediately_and_transfers_the_controller_role()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         var controller = await cluster.ControllerAsync();
-        await TestCluster.EventuallyAsync(() => cluster.Image(controller).Brokers.Values.Count(b => !b.IsFenced) == 3);
+        await BrokerCluster.EventuallyAsync(() => cluster.Image(controller).Brokers.Values.Count(b => !b.IsFenced) == 3);
 
         await cluster.StopAsync(controller);
 
         Assert.True(cluster.Log.HasMessage($"Broker {controller} is fenced: it is stopping"));
         var successor = await cluster.ControllerAsync();
         Assert.NotEqual(controller, successor);
-        await TestCluster.EventuallyAsync(() => cluster.Image(successor).Brokers[controller].IsFenced);
+        await BrokerCluster.EventuallyAsync(() => cluster.Image(successor).Brokers[controller].IsFenced);
 
         await cluster.StartAsync(controller);
-        await TestCluster.EventuallyAsync(() => !cluster.Image(controller).Brokers[controller].IsFenced);
+        await BrokerCluster.EventuallyAsync(() => !cluster.Image(controller).Brokers[controller].IsFenced);
     }
 
     [Fact]
     public async Task A_non_seed_broker_joins_as_a_learner()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
 
         var joined = await cluster.StartAsync(7);
 
         Assert.Equal(cluster[1].Member.Metadata.ClusterId, joined.Member.Metadata.ClusterId);
         Assert.Equal(4, joined.Member.Metadata.Image.Brokers.Count);
-        await TestCluster.EventuallyAsync(() => !joined.Member.Metadata.Image.Brokers[7].IsFenced);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() => !joined.Member.Metadata.Image.Brokers[7].IsFenced);
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b => b.Member.Metadata.Status.Configuration.Learners.Any(l => l.Node.Value == 7))
         );
         Assert.Equal(3, joined.Member.Metadata.Status.Configuration.Voters.Count);
@@ -200,20 +200,20 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_departed_broker_that_others_still_advertised_is_soon_dropped_as_a_peer()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         var peers = cluster[1].Node.Peers!;
         var gone = cluster.Image(1).Brokers[2] with { Id = new NodeId(9), Peer = new PeerEndpoint("gone.test", 9) };
 
         peers.AddDiscovered([gone]);
 
-        await TestCluster.EventuallyAsync(() => !peers.Others.Contains(gone.Id));
+        await BrokerCluster.EventuallyAsync(() => !peers.Others.Contains(gone.Id));
         Assert.Equal([2, 3], peers.Others.Select(static peer => peer.Value).Order());
     }
 
     [Fact]
     public async Task A_rolling_upgrade_raises_the_format_level_with_the_last_broker()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, formatLevelMax: 1);
+        await using var cluster = await BrokerCluster.FormedAsync(3, formatLevelMax: 1);
         cluster.FormatLevelMax = 2;
         for (var id = 1; id <= 3; id++)
         {
@@ -222,7 +222,7 @@ public sealed class ClusterMembershipTests
             await cluster.StartAsync(id);
         }
 
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(static b => b.Member.Metadata.Image.FormatLevel == 2)
         );
         cluster.FormatLevelMax = 1;
@@ -234,8 +234,8 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task The_id_of_a_live_broker_cannot_be_reused()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
-        await TestCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Values.Count(b => !b.IsFenced) == 3);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
+        await BrokerCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Values.Count(b => !b.IsFenced) == 3);
 
         // A second process has an empty disk and a live broker's id. It connects under a different name.
         var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartImpostorAsync(3));
@@ -247,16 +247,16 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_wiped_broker_that_loses_the_controller_while_its_old_session_expires_keeps_waiting()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         await cluster.StartAsync(4);
         await cluster.KillAsync(4);
         cluster.Wipe(4);
         var start = cluster.StartAsync(4);
-        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("Broker registration rejected"));
+        await BrokerCluster.EventuallyAsync(() => cluster.Log.HasMessage("Broker registration rejected"));
         var before = cluster.Log.Lines.Count();
 
         cluster.Network.Isolate(4, 1, 2, 3);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster
                 .Log.Lines.Skip(before)
                 .Any(static line => line.Contains("No controller is reachable", StringComparison.Ordinal))
@@ -264,14 +264,14 @@ public sealed class ClusterMembershipTests
         await cluster.DecideAsync(static machine => machine.DecideUnregisterBroker(new NodeId(4)));
         cluster.Network.Heal();
 
-        var broker = await start.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken);
+        var broker = await start.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken);
         Assert.True(broker.Member.IsUnfenced);
     }
 
     [Fact]
     public async Task A_second_process_with_the_id_of_a_live_broker_causes_no_election()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         await cluster.CreateAsync("orders", 3, 1, 2);
         await cluster.EverywhereAsync("orders", static partition => partition.Leader.Value == 3);
         var before = cluster.Image(1).TopicsByName["orders"].Partitions[0].LeaderEpoch;
@@ -284,7 +284,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_wiped_voter_that_waits_for_a_controller_is_neither_reachable_nor_a_sign_of_isolation()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.KillAsync(2);
         await cluster.KillAsync(3);
         cluster.Wipe(2);
@@ -292,8 +292,8 @@ public sealed class ClusterMembershipTests
         using var giveUp = new CancellationTokenSource();
         var starts = Task.WhenAll(cluster.StartAsync(2, giveUp), cluster.StartAsync(3, giveUp));
 
-        await TestCluster.EventuallyAsync(() => cluster[1].Member.Metadata.IsStale);
-        await TestCluster.EventuallyAsync(() => cluster[1].Node.Network!.Connected.Count == 2);
+        await BrokerCluster.EventuallyAsync(() => cluster[1].Member.Metadata.IsStale);
+        await BrokerCluster.EventuallyAsync(() => cluster[1].Node.Network!.Connected.Count == 2);
         var reachable = cluster[1].Node.Host.Peers.Alive;
         var isolation = IsolationCheck.Run(cluster[1].Node, cluster[1].Member);
         using var http = new HttpClient();
@@ -312,7 +312,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_broker_that_was_replaced_while_it_was_unreachable_stops()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         var replaced = await cluster.StartAsync(4);
         var replacement = cluster.Image(4).Brokers[4] with { NodeUuid = Guid.NewGuid(), IsFenced = false };
         cluster.Network.Isolate(4, 1, 2, 3);
@@ -322,7 +322,7 @@ public sealed class ClusterMembershipTests
         cluster.Network.Heal();
 
         var rejection = await Assert.ThrowsAsync<BrokerStartException>(() =>
-            replaced.Completion.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken)
+            replaced.Completion.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken)
         );
         Assert.Contains("Broker 4 is already running elsewhere", rejection.Message, StringComparison.Ordinal);
     }
@@ -330,17 +330,17 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_replica_that_is_reassigned_back_to_its_broker_is_no_storage_problem()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.StartAllAsync(4, 5);
         await cluster.CreateAsync("orders", 4);
         await cluster.DecideAsync(static machine => machine.DecideReassign([new("orders", 0, [5])], true));
         await cluster.EverywhereAsync("orders", static partition => !partition.HasReplicaOn(new NodeId(4)));
-        await TestCluster.EventuallyAsync(() => !cluster[4].Node.Host.Partitions.Any());
+        await BrokerCluster.EventuallyAsync(() => !cluster[4].Node.Host.Partitions.Any());
         cluster.Network.Isolate(4, 5);
 
         await cluster.DecideAsync(static machine => machine.DecideReassign([new("orders", 0, [5, 4])], true));
 
-        await TestCluster.EventuallyAsync(() => cluster[4].Node.Host.Partitions.Any(static each => each.IsRefilling));
+        await BrokerCluster.EventuallyAsync(() => cluster[4].Node.Host.Partitions.Any(static each => each.IsRefilling));
         Assert.Empty(new ReplicaHealthSnapshot(cluster[4].Node, cluster[4].Member).StorageProblems());
         Assert.Equal("0", await HealthTests.GaugeAsync(cluster[4], "raftlog_partitions_refilling"));
     }
@@ -348,7 +348,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_call_from_any_broker_is_handled_only_by_the_controller()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         var controller = await cluster.ControllerAsync();
         foreach (var broker in cluster.Brokers)
         {
@@ -373,7 +373,7 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_controller_call_reports_that_it_was_retried()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         var controller = await cluster.ControllerAsync();
         var times = 0;
         cluster[controller]
@@ -396,11 +396,11 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task Without_a_majority_a_call_fails_with_a_retriable_error()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.ControllerAsync();
         await cluster.KillAsync(2);
         await cluster.KillAsync(3);
-        await TestCluster.EventuallyAsync(() => cluster[1].Member.Metadata.Controller.IsNone);
+        await BrokerCluster.EventuallyAsync(() => cluster[1].Member.Metadata.Controller.IsNone);
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
 
         var call = cluster[1].Member.Metadata.AutoCreateAsync(["orders"], giveUp.Token);
@@ -413,10 +413,10 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_partition_moves_to_a_broker_that_joined_and_leaves_nothing_behind()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         await cluster.StartAsync(7);
         await cluster[7].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders"))
         );
         var from = cluster.Image(1).TopicsByName["orders"].Partitions[0].Assignment[0].Node.Value;
@@ -430,7 +430,7 @@ public sealed class ClusterMembershipTests
             );
 
         Assert.Equal(ErrorCode.None, moved[0].Error);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b =>
                 b.Member.Metadata.Image.TopicsByName["orders"].Partitions[0] is { HasTarget: false } p
                 && p.Assignment[0].Node.Value == to
@@ -438,14 +438,14 @@ public sealed class ClusterMembershipTests
             )
         );
         var name = new TopicPartition("orders", 0);
-        await TestCluster.EventuallyAsync(() => !cluster[from].Node.Host.TryGet(name, out _));
+        await BrokerCluster.EventuallyAsync(() => !cluster[from].Node.Host.TryGet(name, out _));
         Assert.True(cluster[to].Node.Host.TryGet(name, out var there) && there.Status.IsLeader);
     }
 
     [Fact]
     public async Task A_stopping_broker_gives_up_all_leaderships_before_it_exits()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         await cluster[1]
             .Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
         await cluster.EverywhereAsync("__consumer_offsets", static p => !p.Leader.IsNone && p.State.InSync.Length == 3);
@@ -453,7 +453,7 @@ public sealed class ClusterMembershipTests
         var partitions = cluster[leaving].Node.Host.Partitions.ToList();
         Assert.Contains(partitions, p => p.Status.IsLeader);
 
-        await cluster[leaving].Member.LeaveAsync(TestCluster.WaitTimeout);
+        await cluster[leaving].Member.LeaveAsync(BrokerCluster.WaitTimeout);
 
         Assert.DoesNotContain(partitions, p => p.Status.IsLeader);
         Assert.False(cluster[leaving].Member.Metadata.IsController);
@@ -462,11 +462,11 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task A_deleted_topic_is_forgotten_once_every_broker_has_applied_it()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         var controller = await cluster.ControllerAsync();
         var away = controller == 3 ? 2 : 3;
         await cluster[1].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders"))
         );
         await cluster.KillAsync(away);
@@ -477,12 +477,12 @@ public sealed class ClusterMembershipTests
                 m => m.DecideDeleteTopics([new("orders", Guid.Empty)]),
                 TestContext.Current.CancellationToken
             );
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Image(controller).DeletedTopics.Values.Single().AwaitedBrokers is [var one] && one == away
         );
         await cluster.StartAsync(away);
 
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b => b.Member.Metadata.Image.DeletedTopics.IsEmpty)
         );
         Assert.DoesNotContain(cluster[away].Node.Host.ListReplicas(), r => r != RaftGroupId.ClusterMetadata);

@@ -17,7 +17,7 @@ public sealed class CompactionTests
     [Fact]
     public async Task Compaction_starts_at_its_format_level_and_follows_the_configs()
     {
-        await using var cluster = await TestCluster.FormedAsync(1, ClusterFeatures.CompactionLevel - 1);
+        await using var cluster = await BrokerCluster.FormedAsync(1, ClusterFeatures.CompactionLevel - 1);
         using (var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]))
         {
             await client.CreateTopicAsync(
@@ -27,7 +27,7 @@ public sealed class CompactionTests
                 ("max.compaction.lag.ms", "1"),
                 ("delete.retention.ms", "7")
             );
-            await TestCluster.EventuallyAsync(() => Replica()?.Status.CanServe == true);
+            await BrokerCluster.EventuallyAsync(() => Replica()?.Status.CanServe == true);
             var batch = new RecordBatchBuilder().Append(1000, "a"u8, "1"u8).Append(1000, "a"u8, "2"u8).ToArray();
             Assert.Equal(ErrorCode.None, (await client.ProduceAsync("latest", batch)).ErrorCode);
         }
@@ -42,7 +42,7 @@ public sealed class CompactionTests
             options.TopicDefaults["log.cleaner.io.max.bytes.per.second"] = "1.5E6";
         });
 
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Log.HasMessage("Compacted latest-0 up to offset 2 on this broker: removed 1 records")
         );
         Assert.Equal(new CompactionSettings { MaxLagMs = 1, DeleteRetentionMs = 7 }, Replica()!.Settings.Compaction);
@@ -74,7 +74,7 @@ public sealed class CompactionTests
         var busy = await RawProducer.StartAsync(cluster, isV2: true, new string('b', 30_000));
         for (var i = 0; i < 150; i++)
             await busy.InitAsync();
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster
                 .Nodes[1]
                 .Node.Host.Partitions.Single(static p => p.Name.Topic == TopicNames.TransactionState)

@@ -9,7 +9,7 @@ public sealed class ControllerLinkTests
     [Fact]
     public async Task A_broker_that_only_the_controller_cannot_reach_transfers_its_leaderships_until_the_link_is_back()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         var controller = await cluster.ControllerAsync();
         var cutOff = (controller % 3) + 1;
         var bystander = (cutOff % 3) + 1;
@@ -17,7 +17,7 @@ public sealed class ControllerLinkTests
         await cluster.EverywhereAsync("orders", partition => partition.Leader.Value == cutOff);
 
         cluster.Network.Isolate(cutOff, controller);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Image(controller).TopicsByName["orders"].Partitions[0].Leader.Value == bystander
         );
 

@@ -22,7 +22,7 @@ public sealed class CorruptTimestampLookupTests
         Assert.Equal((ErrorCode.KafkaStorageError, -1L), await LookUpAsync(topic, MaxTimestamp));
 
         await topic.StartAsync(3);
-        await TestCluster.EventuallyAsync(async () => await LookUpAsync(topic, timestamp: 0) is (ErrorCode.None, 1));
+        await BrokerCluster.EventuallyAsync(async () => await LookUpAsync(topic, timestamp: 0) is (ErrorCode.None, 1));
     }
 
     private static async Task<(ErrorCode Error, long Offset)> LookUpAsync(CorruptTopic topic, long timestamp)

@@ -23,12 +23,12 @@ internal sealed class CorruptTopic(TransactionCluster kafka, int[] brokers) : IA
 
     internal TransactionCluster Kafka => kafka;
 
-    internal TestCluster Nodes => kafka.Nodes;
+    internal BrokerCluster Nodes => kafka.Nodes;
 
     internal static async Task<CorruptTopic> CreateAsync(int brokerCount, string cleanupPolicy = "delete")
     {
         var topic = new CorruptTopic(
-            new TransactionCluster(new TestCluster(brokerCount)),
+            new TransactionCluster(new BrokerCluster(brokerCount)),
             [.. Enumerable.Range(1, brokerCount)]
         );
         await topic.StartAsync(topic.Brokers);
@@ -69,7 +69,7 @@ internal sealed class CorruptTopic(TransactionCluster kafka, int[] brokers) : IA
     /// <summary>Stops all brokers, and flips a bit in every marked value on every disk.</summary>
     internal async Task StopAndCorruptAsync()
     {
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             Nodes
                 .Brokers.Select(static broker =>
                     broker
@@ -92,14 +92,14 @@ internal sealed class CorruptTopic(TransactionCluster kafka, int[] brokers) : IA
     }
 
     internal Task StartAsync(params int[] ids) =>
-        Task.WhenAll(ids.Select(id => Nodes.StartAsync(id, Configure))).WaitAsync(TestCluster.WaitTimeout);
+        Task.WhenAll(ids.Select(id => Nodes.StartAsync(id, Configure))).WaitAsync(BrokerCluster.WaitTimeout);
 
     /// <summary>Fetches these offsets until the leader lists as many ranges, all in this state.</summary>
     internal async Task<CorruptRangeList> FindAsync(CorruptRangeState state, params long[] offsets)
     {
         using var api = new ApiClient(Nodes.Brokers.First());
         CorruptRangeList? list = null;
-        await TestCluster.EventuallyAsync(
+        await BrokerCluster.EventuallyAsync(
             async () =>
             {
                 foreach (var offset in offsets)

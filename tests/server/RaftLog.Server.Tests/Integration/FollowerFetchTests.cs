@@ -52,7 +52,7 @@ public sealed class FollowerFetchTests
         using var producer = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
 
         await producer.SendAsync(Batches.Produce("t", 0, Batches.Of("uncommitted")), 9);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster[2].Node.Host.Partitions.Single().Status.LogEndOffset.Value == 2
         );
 
@@ -68,20 +68,20 @@ public sealed class FollowerFetchTests
         await using var cluster = await StartAsync(brokers: 3);
 
         cluster.Network.Isolate(2, 1, 3);
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
             (await FetchAsync(cluster, 2, "r2", 0)).ErrorCode == ErrorCode.NotLeaderOrFollower
         );
         await ServesAsync(cluster, 1, "r2");
-        await TestCluster.EventuallyAsync(async () => !await IsReadyAsync(2));
+        await BrokerCluster.EventuallyAsync(async () => !await IsReadyAsync(2));
         Assert.True(await IsReadyAsync(1) && await IsReadyAsync(3));
 
         cluster.Network.Heal();
         await ServesAsync(cluster, 2, "r2");
-        await TestCluster.EventuallyAsync(() => IsReadyAsync(2));
+        await BrokerCluster.EventuallyAsync(() => IsReadyAsync(2));
 
         // The last running broker has no controller either, but it is not isolated.
         await Task.WhenAll(cluster.KillAsync(1), cluster.KillAsync(3));
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster[2].Member.Metadata.IsStale && cluster[2].Node.Host.Peers.Alive.Count == 0
         );
         Assert.True(await IsReadyAsync(2));
@@ -98,7 +98,7 @@ public sealed class FollowerFetchTests
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
 
         Assert.Equal(2, (await FetchAsync(client, "r2", 0)).PreferredReadReplica);
-        await TestCluster.EventuallyAsync(async () => (await FetchAsync(client, "r2", 0)).Values() is ["a"]);
+        await BrokerCluster.EventuallyAsync(async () => (await FetchAsync(client, "r2", 0)).Values() is ["a"]);
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class FollowerFetchTests
             )
         );
 
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
             (await NextAsync()).Responses is [{ Partitions: [{ ErrorCode: ErrorCode.NotLeaderOrFollower }] }]
         );
         await ServesAsync(cluster, 1, "r2");
@@ -147,9 +147,9 @@ public sealed class FollowerFetchTests
         }
     }
 
-    private static async Task<TestCluster> StartAsync(int brokers, bool isUpgrading = false)
+    private static async Task<BrokerCluster> StartAsync(int brokers, bool isUpgrading = false)
     {
-        var cluster = new TestCluster(brokers) { IsSteady = true };
+        var cluster = new BrokerCluster(brokers) { IsSteady = true };
         int[] ids = [.. Enumerable.Range(1, brokers)];
         if (isUpgrading)
             cluster.FormatLevelMax = ClusterFeatures.FollowerFetchLevel - 1;
@@ -172,17 +172,17 @@ public sealed class FollowerFetchTests
         Task StartInRackAsync(int id) => cluster.StartAsync(id, options => options.Node.Rack = $"r{id}");
     }
 
-    private static Task ServesAsync(TestCluster cluster, int broker, string rack) =>
-        TestCluster.EventuallyAsync(async () => (await FetchAsync(cluster, broker, rack, 0)).Values() is ["a"]);
+    private static Task ServesAsync(BrokerCluster cluster, int broker, string rack) =>
+        BrokerCluster.EventuallyAsync(async () => (await FetchAsync(cluster, broker, rack, 0)).Values() is ["a"]);
 
-    private static async Task ProduceAsync(TestCluster cluster, string value)
+    private static async Task ProduceAsync(BrokerCluster cluster, string value)
     {
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
         Assert.Equal(ErrorCode.None, (await client.ProduceAsync("t", Batches.Of(value))).ErrorCode);
     }
 
     private static async Task<FetchResponse.PartitionData> FetchAsync(
-        TestCluster cluster,
+        BrokerCluster cluster,
         int broker,
         string rack,
         long offset,
@@ -190,7 +190,7 @@ public sealed class FollowerFetchTests
     )
     {
         using var client = await RawClient.ConnectAsync(cluster[broker].KafkaEndpoints[0]);
-        return await FetchAsync(client, rack, offset, maxWaitMs).WaitAsync(TestCluster.WaitTimeout);
+        return await FetchAsync(client, rack, offset, maxWaitMs).WaitAsync(BrokerCluster.WaitTimeout);
     }
 
     private static async Task<FetchResponse.PartitionData> FetchAsync(

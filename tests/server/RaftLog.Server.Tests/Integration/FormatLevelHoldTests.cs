@@ -17,7 +17,7 @@ public sealed class FormatLevelHoldTests
     [InlineData(3)]
     public async Task One_broker_holds_the_level_so_that_every_broker_can_go_back(int brokers)
     {
-        await using var cluster = await TestCluster.FormedAsync(brokers, Previous);
+        await using var cluster = await BrokerCluster.FormedAsync(brokers, Previous);
 
         await RestartAllAsync(cluster, Newest, holder: 1);
         await RestartAllAsync(cluster, Newest, holder: 1);
@@ -29,7 +29,7 @@ public sealed class FormatLevelHoldTests
     [Fact]
     public async Task A_holder_that_is_down_still_holds_the_level_after_a_controller_failover()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, Previous);
+        await using var cluster = await BrokerCluster.FormedAsync(3, Previous);
         await RestartAllAsync(cluster, Newest, holder: 1);
 
         await cluster.KillAsync(1);
@@ -44,23 +44,23 @@ public sealed class FormatLevelHoldTests
     [InlineData(3)]
     public async Task The_level_rises_once_no_broker_holds_it(int brokers)
     {
-        await using var cluster = await TestCluster.FormedAsync(brokers, Previous);
+        await using var cluster = await BrokerCluster.FormedAsync(brokers, Previous);
         await RestartAllAsync(cluster, Newest, holder: 1);
 
         await RestartAllAsync(cluster, Newest);
 
-        await TestCluster.EventuallyAsync(() => cluster.Image(1).FormatLevel == Newest);
+        await BrokerCluster.EventuallyAsync(() => cluster.Image(1).FormatLevel == Newest);
     }
 
     [Fact]
     public async Task UpdateFeatures_raises_a_held_level_and_a_holder_still_restarts()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, ClusterFeatures.HistoryLevel - 1);
+        await using var cluster = await BrokerCluster.FormedAsync(3, ClusterFeatures.HistoryLevel - 1);
         Assert.Equal(ErrorCode.InvalidUpdateVersion, await SetLevelAsync(Newest));
         await RestartAllAsync(cluster, Newest, holder: 1);
 
         Assert.Equal(ErrorCode.None, await SetLevelAsync(Newest));
-        await TestCluster.EventuallyAsync(() => cluster.Image(1).Lineage.Length == 1);
+        await BrokerCluster.EventuallyAsync(() => cluster.Image(1).Lineage.Length == 1);
         await RestartAllAsync(cluster, Newest, holder: 1);
 
         Assert.Equal(ErrorCode.InvalidUpdateVersion, await SetLevelAsync(Previous));
@@ -77,7 +77,7 @@ public sealed class FormatLevelHoldTests
     [Fact]
     public async Task The_controller_writes_no_record_above_the_level()
     {
-        await using var cluster = await TestCluster.FormedAsync(1, ClusterFeatures.HistoryLevel - 1);
+        await using var cluster = await BrokerCluster.FormedAsync(1, ClusterFeatures.HistoryLevel - 1);
         Decision<bool> premature = new([new ExtendLineageRecord(new(1, [1]))], true);
 
         await Assert.ThrowsAsync<MetadataUnavailableException>(() =>
@@ -87,10 +87,10 @@ public sealed class FormatLevelHoldTests
         Assert.Equal(0, cluster.Image(1).Lineage.Length);
     }
 
-    private static Task<int> LevelAsync(TestCluster cluster) =>
+    private static Task<int> LevelAsync(BrokerCluster cluster) =>
         cluster.DecideAsync(static machine => new Decision<int>([], machine.Image.FormatLevel));
 
-    private static async Task RestartAllAsync(TestCluster cluster, int formatLevelMax, int? holder = null)
+    private static async Task RestartAllAsync(BrokerCluster cluster, int formatLevelMax, int? holder = null)
     {
         cluster.FormatLevelMax = formatLevelMax;
         foreach (var id in cluster.Brokers.Select(static broker => broker.Member.Metadata.SelfId.Value).ToList())

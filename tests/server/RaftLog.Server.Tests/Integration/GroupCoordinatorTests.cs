@@ -17,7 +17,7 @@ public sealed class GroupCoordinatorTests
     [Fact]
     public async Task A_commit_that_reached_no_majority_is_refused_and_forgotten_with_the_leadership()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.CreateAsync("orders", 1);
         await CommitAtCoordinatorAsync(cluster, 1);
         var before = await CoordinatorAsync(cluster);
@@ -30,9 +30,9 @@ public sealed class GroupCoordinatorTests
 
         Assert.NotEqual(
             ErrorCode.None,
-            await rejected.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken)
+            await rejected.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken)
         );
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
             (await FetchAsync(cluster[before])).Error == ErrorCode.NotCoordinator
         );
         Assert.Equal((ErrorCode.None, 3), await FetchAtCoordinatorAsync(cluster));
@@ -41,7 +41,7 @@ public sealed class GroupCoordinatorTests
     [Fact]
     public async Task An_isolated_coordinator_returns_no_offsets_though_it_has_not_stepped_down()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.CreateAsync("orders", 1);
         await CommitAtCoordinatorAsync(cluster, 1);
         var before = await CoordinatorAsync(cluster);
@@ -56,7 +56,7 @@ public sealed class GroupCoordinatorTests
     [Fact]
     public async Task The_next_coordinator_has_everything_that_was_committed_and_the_one_before_loads_it_again()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.CreateAsync("orders", 1);
         for (var round = 1; round <= 3; round++)
         {
@@ -74,7 +74,7 @@ public sealed class GroupCoordinatorTests
     [Fact]
     public async Task Lag_is_shown_by_the_coordinator_for_every_partition_regardless_of_its_leader()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         for (var i = 0; i < 6; i++)
             await cluster.CreateAsync(Name(i), (i % 3) + 1);
         var coordinator = await CoordinatorAsync(cluster);
@@ -85,7 +85,7 @@ public sealed class GroupCoordinatorTests
         }
 
         var series = new Dictionary<string, string>();
-        await TestCluster.EventuallyAsync(async () => (series = await LagsAsync(cluster[coordinator])).Count == 6);
+        await BrokerCluster.EventuallyAsync(async () => (series = await LagsAsync(cluster[coordinator])).Count == 6);
         for (var i = 0; i < 6; i++)
             Assert.Equal(
                 (10 - i).ToString(CultureInfo.InvariantCulture),
@@ -96,7 +96,7 @@ public sealed class GroupCoordinatorTests
 
         // Each broker leads two partitions. Lag is shown for reachable leaders; a busy broker may miss one scrape.
         cluster.Network.Isolate(Others(coordinator)[0], coordinator);
-        await TestCluster.EventuallyAsync(async () => (await LagsAsync(cluster[coordinator])).Count >= 4);
+        await BrokerCluster.EventuallyAsync(async () => (await LagsAsync(cluster[coordinator])).Count >= 4);
     }
 
     private static string Name(int number) => $"topic-{number}";
@@ -104,10 +104,10 @@ public sealed class GroupCoordinatorTests
     private static int[] Others(int node) => [.. new[] { 1, 2, 3 }.Where(other => other != node)];
 
     /// <summary>Returns the group's coordinator, once that broker confirms the role and has loaded the group.</summary>
-    private static async Task<int> CoordinatorAsync(TestCluster cluster, int except = 0)
+    private static async Task<int> CoordinatorAsync(BrokerCluster cluster, int except = 0)
     {
         var coordinator = 0;
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
         {
             foreach (var broker in cluster.Brokers.Where(b => b.Member.Metadata.SelfId.Value != except))
             {
@@ -132,14 +132,14 @@ public sealed class GroupCoordinatorTests
         return coordinator;
     }
 
-    private static async Task CommitAtCoordinatorAsync(TestCluster cluster, long position, int except = 0) =>
+    private static async Task CommitAtCoordinatorAsync(BrokerCluster cluster, long position, int except = 0) =>
         Assert.Equal(
             ErrorCode.None,
             await AskCoordinatorAsync(cluster, broker => CommitAsync(broker, position), static error => error, except)
         );
 
     private static Task<(ErrorCode Error, long Position)> FetchAtCoordinatorAsync(
-        TestCluster cluster,
+        BrokerCluster cluster,
         int except = 0
     ) => AskCoordinatorAsync(cluster, FetchAsync, static response => response.Error, except);
 
@@ -147,7 +147,7 @@ public sealed class GroupCoordinatorTests
     /// Retries as clients do: on a busy machine, the coordinator may change before the request arrives.
     /// </summary>
     private static async Task<TAnswer> AskCoordinatorAsync<TAnswer>(
-        TestCluster cluster,
+        BrokerCluster cluster,
         Func<BrokerServer, Task<TAnswer>> askAsync,
         Func<TAnswer, ErrorCode> errorOf,
         int except = 0
@@ -218,7 +218,7 @@ public sealed class GroupCoordinatorTests
             : (response.Groups[0].ErrorCode, -1);
     }
 
-    private static async Task ProduceAsync(TestCluster cluster, string topic, int records)
+    private static async Task ProduceAsync(BrokerCluster cluster, string topic, int records)
     {
         var leader = cluster[cluster.Image(1).TopicsByName[topic].Partitions[0].Leader.Value];
         using var client = await RawClient.ConnectAsync(leader.KafkaEndpoints[0]);

@@ -14,18 +14,18 @@ public sealed class GrowthTests
     [Fact]
     public async Task A_standalone_broker_shares_its_metadata_and_groups_with_joining_seeds()
     {
-        await using var cluster = new TestCluster(seeds: 3);
+        await using var cluster = new BrokerCluster(seeds: 3);
         var alone = await cluster.StartAsync(1, static options => options.Cluster.Seeds.Clear());
         await alone.Member.Metadata.CreateInternalTopicAsync(Offsets, TestContext.Current.CancellationToken);
         await cluster.StopAsync(1);
 
         await cluster.StartAllAsync(1, 2, 3);
 
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             new RestartCheck(cluster[1].Node, cluster[1].Member).Reasons().Count == 0
         );
         Assert.Equal(3, cluster[1].Member.Metadata.Status.Configuration.Voters.Count);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Image(2).TopicsByName[Offsets].Partitions.All(p => !p.HasTarget && p.State.InSync.Length == 3)
         );
         await cluster.KillAsync(1);
@@ -33,7 +33,7 @@ public sealed class GrowthTests
         var created = await cluster[controller]
             .Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
         Assert.Equal(ErrorCode.None, created["orders"].Error);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.Any(b =>
                 b.Node.Host.TryGet(new TopicPartition(Offsets, 0), out var replica) && replica.Status.IsLeader
             )
@@ -43,7 +43,7 @@ public sealed class GrowthTests
     [Fact]
     public async Task A_seed_finds_a_non_seed_controller_that_joined_while_it_was_down()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.KillAsync(3);
         var newcomer = await cluster.StartAsync(4);
         using var client = await RawClient.ConnectAsync(newcomer.KafkaEndpoints[0]);
@@ -65,7 +65,7 @@ public sealed class GrowthTests
         await cluster.StartAllAsync(3);
 
         // Only broker 4 can tell broker 3 of the new voters. Once it has, either of them may win a later election.
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster[3].Member.Metadata.Status.Configuration is { IsJoint: false } members
             && members.Voters.Select(static voter => voter.Node.Value).Order().SequenceEqual([2, 3, 4])
         );
@@ -78,10 +78,10 @@ public sealed class GrowthTests
     [InlineData(4, 5)]
     public async Task A_majority_of_the_voters_restarts_a_cluster_whose_voters_are_not_its_seeds(params int[] started)
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.StartAllAsync(4, 5);
         await cluster.DecideAsync(static machine => machine.DecideSetMetadataVoters([1, 4, 5]));
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(static broker =>
                 broker.Member.Metadata.Status.Configuration is { IsJoint: false } members
                 && members.Voters.Select(static voter => voter.Node.Value).Order().SequenceEqual([1, 4, 5])
@@ -98,12 +98,12 @@ public sealed class GrowthTests
     [Fact]
     public async Task Removing_a_live_voter_is_rejected_while_another_is_down()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
-        await TestCluster.EventuallyAsync(() =>
+        await using var cluster = await BrokerCluster.FormedAsync(3);
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(static broker => broker.Member.Metadata.Image.Brokers.Count == 3)
         );
         await cluster.StopAsync(3);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(static broker => broker.Member.Metadata.Image.Brokers[3].IsFenced)
         );
         using var client = await RawClient.ConnectAsync(cluster[await cluster.ControllerAsync()].KafkaEndpoints[0]);
@@ -118,11 +118,11 @@ public sealed class GrowthTests
     [Fact]
     public async Task A_missing_seed_leaves_the_original_broker_as_the_only_voter()
     {
-        await using var cluster = new TestCluster(seeds: 3);
+        await using var cluster = new BrokerCluster(seeds: 3);
         await cluster.StartAsync(1, static options => options.Cluster.Seeds.Clear());
         await cluster.StopAsync(1);
         await cluster.StartAllAsync(1, 2);
-        await TestCluster.EventuallyAsync(() => cluster[1].Member.Metadata.Status.Configuration.Learners.Count == 1);
+        await BrokerCluster.EventuallyAsync(() => cluster[1].Member.Metadata.Status.Configuration.Learners.Count == 1);
 
         await cluster.KillAsync(2);
 
@@ -134,7 +134,7 @@ public sealed class GrowthTests
     [Fact]
     public async Task The_only_voter_started_without_its_seeds_names_the_other_brokers()
     {
-        await using var cluster = new TestCluster(seeds: 3);
+        await using var cluster = new BrokerCluster(seeds: 3);
         await cluster.StartAsync(1, static options => options.Cluster.Seeds.Clear());
         await cluster.StopAsync(1);
         await cluster.StartAllAsync(1, 2);
@@ -157,7 +157,7 @@ public sealed class GrowthTests
             VoterDirectoryId = identity.NodeUuid,
         };
         RemoveRaftVoterResponse response = new();
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
         {
             response = await client.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(request, 0);
             return response.ErrorMessage?.Split("voters first: ") is not [_, var down] || down.Split(',').Length == 1;

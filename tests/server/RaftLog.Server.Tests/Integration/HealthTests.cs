@@ -49,7 +49,7 @@ public sealed class HealthTests
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await GetAsync(broker, "/restartz")).Status);
 
         disk.HealFaults();
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             broker.Node.Host.Partitions.SingleOrDefault()?.Status.CanServe == true && !broker.Member.Unopened.Any()
         );
         ready = await GetAsync(broker, "/readyz?verbose");
@@ -68,14 +68,14 @@ public sealed class HealthTests
     public async Task A_witness_whose_files_cannot_be_opened_is_named_and_tried_again()
     {
         var disk = new SimulatedDisk(3);
-        await using var cluster = new TestCluster(3)
+        await using var cluster = new BrokerCluster(3)
         {
             FormatLevelMax = ClusterFeatures.WitnessLevel,
             OwnDisk = id => id == 3 ? disk : null,
         };
         await cluster.StartAllAsync(1, 2, 3);
         await cluster.CreateAsync("orders", 1, 2);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             disk.ListDirectories("")
                 .Any(d => d.EndsWith(".witness", StringComparison.Ordinal) && disk.ListFiles(d).Count > 0)
         );
@@ -99,7 +99,7 @@ public sealed class HealthTests
         );
 
         disk.HealFaults();
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster[3].Node.Host.Witnesses.Partitions.Any() && !cluster[3].Member.Unopened.Any()
         );
     }
@@ -108,7 +108,7 @@ public sealed class HealthTests
     public async Task A_broker_repairs_corrupt_metadata_before_it_is_ready()
     {
         var disk = new SimulatedDisk(3);
-        await using var cluster = new TestCluster(3) { OwnDisk = id => id == 3 ? disk : null };
+        await using var cluster = new BrokerCluster(3) { OwnDisk = id => id == 3 ? disk : null };
         await cluster.StartAllAsync(1, 2, 3);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
         await client.CreateTopicAsync("orders");
@@ -122,7 +122,7 @@ public sealed class HealthTests
         await cluster.StartAsync(3);
 
         Assert.Empty(disk.ListDirectories(DataDirectory.QuarantineDirectory));
-        await TestCluster.EventuallyAsync(() => cluster[3].Member.Metadata.Image.TopicsByName.ContainsKey("orders"));
+        await BrokerCluster.EventuallyAsync(() => cluster[3].Member.Metadata.Image.TopicsByName.ContainsKey("orders"));
     }
 
     [Fact]
@@ -152,7 +152,7 @@ public sealed class HealthTests
             6
         );
 
-        await TestCluster.EventuallyAsync(() => !broker.Member.Unopened.Any());
+        await BrokerCluster.EventuallyAsync(() => !broker.Member.Unopened.Any());
         Assert.Equal("0", await GaugeAsync(broker, "raftlog_partitions_failed"));
     }
 
@@ -213,30 +213,30 @@ public sealed class HealthTests
         );
 
         disk.CapacityBytes = disk.UsedBytes + 1;
-        await TestCluster.EventuallyAsync(() => !broker.Node.Host.AcceptsProduces);
+        await BrokerCluster.EventuallyAsync(() => !broker.Node.Host.AcceptsProduces);
         var (status, text) = await GetAsync(broker, "/readyz?verbose");
         Assert.Equal(HttpStatusCode.OK, status);
         Assert.Contains("[!] disk: full", text, StringComparison.Ordinal);
         Assert.Equal("1", await GaugeAsync(broker, "raftlog_disk_full{path=\"/data/health\"}"));
 
         disk.CapacityBytes = null;
-        await TestCluster.EventuallyAsync(() => broker.Node.Host.AcceptsProduces);
+        await BrokerCluster.EventuallyAsync(() => broker.Node.Host.AcceptsProduces);
         Assert.Equal("0", await GaugeAsync(broker, "raftlog_disk_full{path=\"/data/health\"}"));
     }
 
     [Fact]
     public async Task Clock_skew_is_logged_and_exposed_by_the_controller()
     {
-        await using var cluster = new TestCluster(3)
+        await using var cluster = new BrokerCluster(3)
         {
             ClockAhead = static id => TimeSpan.FromMinutes(id == 3 ? 5 : 0),
         };
         await cluster.StartAllAsync(1, 2, 3);
 
-        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("the clocks of brokers 3 and "));
+        await BrokerCluster.EventuallyAsync(() => cluster.Log.HasMessage("the clocks of brokers 3 and "));
 
         // A controller knows only the clocks of brokers with recent heartbeats.
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
         {
             var controller = cluster[await cluster.ControllerAsync()];
             return (await GetAsync(controller, "/readyz?verbose")).Text.Contains(
@@ -255,7 +255,7 @@ public sealed class HealthTests
     [Fact]
     public async Task The_next_broker_may_be_restarted_once_the_last_one_is_back_in_sync()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
         var topic = new CreateTopicsRequest.CreatableTopic
         {
@@ -273,7 +273,7 @@ public sealed class HealthTests
         foreach (var id in (int[])[1, 2])
         {
             (HttpStatusCode Status, string Text) response = default;
-            await TestCluster.EventuallyAsync(async () =>
+            await BrokerCluster.EventuallyAsync(async () =>
                 (response = await GetAsync(cluster[id], "/restartz")).Text.Contains(
                     "the metadata quorum: 2 of 3 voters are available\n",
                     StringComparison.Ordinal
@@ -290,15 +290,15 @@ public sealed class HealthTests
     [Fact]
     public async Task Restarting_the_broker_of_a_witness_is_unsafe_while_a_replica_is_down()
     {
-        await using var cluster = new TestCluster(3) { FormatLevelMax = ClusterFeatures.WitnessLevel };
+        await using var cluster = new BrokerCluster(3) { FormatLevelMax = ClusterFeatures.WitnessLevel };
         await cluster.StartAllAsync(1, 2, 3);
         await cluster.CreateAsync("orders", 1, 2);
-        await TestCluster.EventuallyAsync(() => cluster[3].Node.Host.Witnesses.Partitions.Any());
+        await BrokerCluster.EventuallyAsync(() => cluster[3].Node.Host.Witnesses.Partitions.Any());
         await RestartableAsync(cluster, 1, 2, 3);
 
         await cluster.KillAsync(2);
 
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             new RestartCheck(cluster[3].Node, cluster[3].Member)
                 .Reasons()
                 .Contains("orders-0: 1 of 2 replicas are in sync")
@@ -309,7 +309,7 @@ public sealed class HealthTests
     public async Task Restarting_any_broker_is_unsafe_while_a_future_voter_is_catching_up()
     {
         var disk = new SimulatedDisk(3);
-        await using var cluster = new TestCluster(3) { OwnDisk = id => id == 3 ? disk : null };
+        await using var cluster = new BrokerCluster(3) { OwnDisk = id => id == 3 ? disk : null };
         await cluster.StartAllAsync(1, 2, 3);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
         await cluster.CreateAsync("orders", 1);
@@ -323,7 +323,7 @@ public sealed class HealthTests
             0
         );
 
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             new RestartCheck(cluster[1].Node, cluster[1].Member)
                 .Reasons()
                 .Contains("orders-0: 1 of 3 replicas are in sync")
@@ -335,13 +335,13 @@ public sealed class HealthTests
     [Fact]
     public async Task A_witness_that_waits_for_its_brokers_replica_to_leave_is_reported_once_and_not_as_offline()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         await cluster.CreateAsync("orders", 1);
         await cluster.KillAsync(3);
 
         await cluster.DecideAsync(static machine => machine.DecideReassign([new("orders", 0, [2, 3])], true));
 
-        await TestCluster.EventuallyAsync(() => cluster[1].Node.Host.Witnesses.Partitions.Any());
+        await BrokerCluster.EventuallyAsync(() => cluster[1].Node.Host.Witnesses.Partitions.Any());
         Assert.Equal(
             ["orders-0: 1 of 2 replicas are in sync, and its witness is not added yet"],
             new RestartCheck(cluster[1].Node, cluster[1].Member)
@@ -400,10 +400,10 @@ public sealed class HealthTests
         );
     }
 
-    private static async Task RestartableAsync(TestCluster cluster, params int[] ids)
+    private static async Task RestartableAsync(BrokerCluster cluster, params int[] ids)
     {
         foreach (var id in ids)
-            await TestCluster.EventuallyAsync(() =>
+            await BrokerCluster.EventuallyAsync(() =>
                 new RestartCheck(cluster[id].Node, cluster[id].Member).Reasons().Count == 0
             );
     }

@@ -17,7 +17,7 @@ public sealed class HungDiskTests
     public async Task The_broker_reports_the_disk_hands_over_the_controller_role_and_keeps_responding()
     {
         HangingDisk[] disks = [new(), new(), new()];
-        await using var cluster = new TestCluster(3) { OwnDisk = id => disks[id - 1].Disk };
+        await using var cluster = new BrokerCluster(3) { OwnDisk = id => disks[id - 1].Disk };
         await cluster.StartAllAsync(1, 2, 3);
         var id = await cluster.ControllerAsync();
         var (hung, other) = (cluster[id], cluster[(id % 3) + 1]);
@@ -29,8 +29,8 @@ public sealed class HungDiskTests
         var produce = Batches.Produce("single", 0, Batches.Of("waits for the disk"));
         produce.TimeoutMs = int.MaxValue;
         await producer.SendAsync(produce, 9);
-        await TestCluster.EventuallyAsync(() => other.Node.Host.Disk.StateOf(new(id)) == DiskState.Failed);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() => other.Node.Host.Disk.StateOf(new(id)) == DiskState.Failed);
+        await BrokerCluster.EventuallyAsync(() =>
             other.Member.Metadata.Controller is { IsNone: false } now && now.Value != id
         );
 
@@ -43,7 +43,7 @@ public sealed class HungDiskTests
             (await HealthTests.GetAsync(other, "/restartz")).Text,
             StringComparison.Ordinal
         );
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
             (await HealthTests.GetAsync(hung, "/api/v1/overview")).Text.Contains(
                 "has failed, so its metadata may be stale",
                 StringComparison.Ordinal
@@ -71,7 +71,7 @@ public sealed class HungDiskTests
         Assert.Equal(ErrorCode.None, created.Topics.Single().ErrorCode);
 
         using var askingForMetadata = await RawClient.ConnectAsync(hung.KafkaEndpoints[0]);
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
         {
             try
             {
@@ -86,7 +86,7 @@ public sealed class HungDiskTests
 
         disk.Resume();
         await cluster.EverywhereAsync("orders", static partition => partition.State.InSync.Length == 3);
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
             (await HealthTests.GetAsync(hung, "/readyz")).Status == HttpStatusCode.OK
         );
     }
@@ -95,7 +95,7 @@ public sealed class HungDiskTests
     public async Task The_handshake_of_a_restarted_peer_completes_once_the_disk_has_failed()
     {
         using var disk = new HangingDisk();
-        await using var cluster = new TestCluster(3) { OwnDisk = id => id == 1 ? disk.Disk : null };
+        await using var cluster = new BrokerCluster(3) { OwnDisk = id => id == 1 ? disk.Disk : null };
         await cluster.StartAllAsync(1, 2, 3);
         var generations = new RollbackDetector(
             DirectoryGeneration.Load(disk.Disk),
@@ -115,7 +115,7 @@ public sealed class HungDiskTests
             1000
         );
 
-        await recorded.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken);
+        await recorded.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken);
         Assert.True(cluster[1].Node.Host.Disk.IsFailed);
     }
 
@@ -123,14 +123,14 @@ public sealed class HungDiskTests
     public async Task The_only_broker_with_a_working_disk_is_not_safe_to_restart()
     {
         HangingDisk[] disks = [new(), new(), new()];
-        await using var cluster = new TestCluster(3) { OwnDisk = id => disks[id - 1].Disk };
+        await using var cluster = new BrokerCluster(3) { OwnDisk = id => disks[id - 1].Disk };
         await cluster.StartAllAsync(1, 2, 3);
         using HangingDisk first = disks[0],
             second = disks[1];
 
         first.Hang();
         second.Hang();
-        await TestCluster.EventuallyAsync(() => cluster[3].Node.Host.Disk.StateOf(new(1)) == DiskState.Slow);
+        await BrokerCluster.EventuallyAsync(() => cluster[3].Node.Host.Disk.StateOf(new(1)) == DiskState.Slow);
 
         Assert.Contains("the disk of broker 1 is slow or hung", cluster[3].Health.ReasonsAgainstRestart());
     }

@@ -34,7 +34,7 @@ public sealed class LostReplicaTests
         );
         await scene.ProduceAsync(Orders.Topic);
         await scene.KillAsync(7, 8);
-        await TestCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Values.Count(static b => b.IsFenced) == 2);
+        await BrokerCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Values.Count(static b => b.IsFenced) == 2);
         await scene.ElectUncleanAsync(Orders.Topic);
         await scene.PartitionAsync(Orders.Topic, static partition => partition.State.Learners.Length == 2);
 
@@ -56,7 +56,7 @@ public sealed class LostReplicaTests
         await cluster.CreateAsync(Orders.Topic, 1, 7, 8);
         await scene.ProduceAsync(Orders.Topic);
         await scene.KillAsync(7, 8);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(static broker =>
                 broker.Member.Metadata.Image.Brokers.Values.Count(static b => b.IsFenced) == 2
             )
@@ -65,7 +65,7 @@ public sealed class LostReplicaTests
         using var resume = new ManualResetEventSlim();
         scene.Disk(7).Inject(new SimulatedFault(DiskOperation.Open, "orders-0.") { IsArmed = Stall });
         var starting = Task.Run(() => cluster.StartAsync(7), TestContext.Current.CancellationToken);
-        await opening.Task.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken);
+        await opening.Task.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken);
 
         var request = AdminRequests.Elect(1, Orders.Topic, 0);
         request.TimeoutMs = 20_000;
@@ -82,7 +82,7 @@ public sealed class LostReplicaTests
         bool Stall()
         {
             opening.TrySetResult();
-            resume.Wait(TestCluster.WaitTimeout, CancellationToken.None);
+            resume.Wait(BrokerCluster.WaitTimeout, CancellationToken.None);
             return false;
         }
     }

@@ -23,10 +23,10 @@ public sealed class MetadataRecoveryTests
         await scene.KillAsync(3, 2);
         scene.Wipe(3);
         scene.MoveToNewDisk(2);
-        await TestCluster.EventuallyAsync(() => scene.Cluster.Log.HasMessage("raftlog broker metadata recover"));
+        await BrokerCluster.EventuallyAsync(() => scene.Cluster.Log.HasMessage("raftlog broker metadata recover"));
         await scene.KillAsync(1);
         var waiting = scene.Cluster.StartAllAsync(2, 3);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             scene.Cluster.Log.HasMessage("was copied, moved or rolled back")
             && scene.Disk(3).ListDirectories("").Contains("__cluster_metadata-0")
         );
@@ -139,7 +139,7 @@ public sealed class MetadataRecoveryTests
         {
             using var giveUp = new CancellationTokenSource();
             var start = scene.Cluster.StartAsync(id, giveUp);
-            await TestCluster.EventuallyAsync(() => scene.Disk(id).FileExists(RecoveryMarker.Path));
+            await BrokerCluster.EventuallyAsync(() => scene.Disk(id).FileExists(RecoveryMarker.Path));
             await giveUp.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
             Assert.Equal(MetadataCopyState.Superseded, scene.Inspect(id).State);
@@ -148,7 +148,7 @@ public sealed class MetadataRecoveryTests
         await scene.KillAsync(7);
         var waits = Waits();
         var waiting = scene.Cluster.StartAllAsync(2, 3);
-        await TestCluster.EventuallyAsync(() => Waits() >= waits + 2);
+        await BrokerCluster.EventuallyAsync(() => Waits() >= waits + 2);
         Assert.Empty(scene.Quarantined(2).Concat(scene.Quarantined(3)));
 
         await scene.Cluster.StartAllAsync(1);
@@ -244,7 +244,7 @@ public sealed class MetadataRecoveryTests
             seen.Keys.Order()
         );
         var interrupted = seen[MetadataCopyState.Interrupted];
-        await using var restarted = new TestCluster(3) { OwnDisk = _ => interrupted };
+        await using var restarted = new BrokerCluster(3) { OwnDisk = _ => interrupted };
         var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => restarted.StartAsync(1));
         Assert.Contains("was interrupted. Finish it", rejection.Message, StringComparison.Ordinal);
         Recover(interrupted);
@@ -261,7 +261,7 @@ public sealed class MetadataRecoveryTests
         var scene = await RecoveryScenario.StartAsync(nonVoters);
         await scene.Cluster.CreateAsync("orders", 1, 2, 3);
         await scene.ProduceAsync("orders");
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             Enumerable
                 .Range(1, 3)
                 .All(id =>

@@ -56,7 +56,7 @@ public sealed class OtherHistoryTests
         scene.Mount(3, lost[3]);
         using var giveUp = new CancellationTokenSource();
         var start = scene.Cluster.StartAsync(3, giveUp);
-        await TestCluster.EventuallyAsync(() => scene.Cluster.Log.HasMessage("No controller is reachable"));
+        await BrokerCluster.EventuallyAsync(() => scene.Cluster.Log.HasMessage("No controller is reachable"));
 
         await scene.Cluster.StartAllAsync(1, 2);
         await scene.Cluster.CreateAsync("new", 1, 2);
@@ -145,13 +145,13 @@ public sealed class OtherHistoryTests
 
         // Once a voter has committed another id, the handshake already keeps it away from the learner.
         var first = scene.Cluster.StartAllAsync(1);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             scene.Cluster[Learner].Node.Network!.Connected.Any(static peer => peer.Value == 1)
         );
         await Task.WhenAll(first, scene.Cluster.StartAllAsync(2, 3));
 
         var failure = await Assert.ThrowsAsync<BrokerStartException>(() =>
-            scene.Cluster[Learner].Completion.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken)
+            scene.Cluster[Learner].Completion.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken)
         );
         Assert.Contains(RolledBack, failure.Message, StringComparison.Ordinal);
         await scene.KillAsync(Learner);

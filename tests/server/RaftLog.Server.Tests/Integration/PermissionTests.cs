@@ -15,14 +15,14 @@ public sealed class PermissionTests
     [Fact]
     public async Task A_forwarded_request_is_authorized_on_the_controller_with_the_clients_ACLs()
     {
-        await using var cluster = new TestCluster(3) { IsSteady = true };
+        await using var cluster = new BrokerCluster(3) { IsSteady = true };
         await Task.WhenAll(cluster.StartAsync(1, Guard), cluster.StartAsync(2, Guard), cluster.StartAsync(3, Guard));
         var controller = await cluster.ControllerAsync();
         var others = Enumerable.Range(1, 3).Where(id => id != controller).ToList();
         using var admin = await ConnectAsync(cluster[others[0]], "admin");
         var user = new AlterUserScramCredentialsRequest { Upsertions = [AdminRequests.Upsertion("shop", 1, Password)] };
         Assert.Empty(ResponseInspector.ErrorsIn(await admin.RoundTripAsync(ApiKey.AlterUserScramCredentials, user, 0)));
-        await TestCluster.EventuallyAsync(() => cluster.Image(others[1]).Users.ContainsKey("shop"));
+        await BrokerCluster.EventuallyAsync(() => cluster.Image(others[1]).Users.ContainsKey("shop"));
         using var shop = await ConnectAsync(cluster[others[1]], "shop");
 
         Assert.Equal([ErrorCode.TopicAuthorizationFailed], await CreateAsync(shop, "shop-1"));

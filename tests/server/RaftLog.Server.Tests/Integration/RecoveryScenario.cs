@@ -21,9 +21,9 @@ internal sealed class RecoveryScenario : IAsyncDisposable
 
     /// <summary>Starts no broker.</summary>
     internal RecoveryScenario(string? clusterId = null) =>
-        Cluster = new TestCluster(3) { OwnDisk = Disk, ClusterId = clusterId };
+        Cluster = new BrokerCluster(3) { OwnDisk = Disk, ClusterId = clusterId };
 
-    internal TestCluster Cluster { get; }
+    internal BrokerCluster Cluster { get; }
 
     internal static async Task<RecoveryScenario> StartAsync(params int[] nonVoters)
     {
@@ -58,7 +58,7 @@ internal sealed class RecoveryScenario : IAsyncDisposable
     internal async Task RestartWhenSupersededAsync(int id)
     {
         await Assert.ThrowsAsync<MetadataSupersededException>(() =>
-            Cluster[id].Completion.WaitAsync(TestCluster.WaitTimeout)
+            Cluster[id].Completion.WaitAsync(BrokerCluster.WaitTimeout)
         );
         Assert.False(Cluster[id].Member.Metadata.IsController);
         await Cluster.KillAsync(id);
@@ -67,7 +67,7 @@ internal sealed class RecoveryScenario : IAsyncDisposable
 
     /// <summary>Waits until every broker is in the recovered history, and sees the three seeds as voters.</summary>
     internal Task AllSeedsVoteAsync(Term recovered) =>
-        TestCluster.EventuallyAsync(() =>
+        BrokerCluster.EventuallyAsync(() =>
             Cluster.Brokers.All(broker =>
                 broker.Member.Metadata.Status is { ChangesVoters: false } status
                 && status.Term > recovered
@@ -81,7 +81,7 @@ internal sealed class RecoveryScenario : IAsyncDisposable
 
     /// <summary>Repeats the unclean election of partition 0 until the partition has a leader.</summary>
     internal Task ElectUncleanAsync(string topic) =>
-        TestCluster.EventuallyAsync(async () =>
+        BrokerCluster.EventuallyAsync(async () =>
         {
             var request = AdminRequests.Elect(1, topic, 0);
             request.TimeoutMs = 20_000;
@@ -104,7 +104,7 @@ internal sealed class RecoveryScenario : IAsyncDisposable
             ["value"]
         );
         var offset = -1L;
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
         {
             var leader = Cluster.Brokers.FirstOrDefault(broker =>
                 broker.Node.Host.TryGet(new TopicPartition(topic, 0), out var replica) && replica.Status.IsLeader

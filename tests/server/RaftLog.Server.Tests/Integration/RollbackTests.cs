@@ -16,28 +16,28 @@ public sealed class RollbackTests
     [Fact]
     public async Task A_broker_that_gets_a_partition_back_does_not_lead_it_without_its_records()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.StartAsync(Joined);
         await cluster[1].Member.Metadata.AutoCreateAsync([Orders.Topic], TestContext.Current.CancellationToken);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey(Orders.Topic))
         );
         var first = cluster.Image(1).TopicsByName[Orders.Topic].Partitions[0].Assignment[0].Node.Value;
         var second = first == Joined ? 1 : Joined;
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster[first].Node.Host.TryGet(Orders, out var created) && created.Status.IsLeader
         );
         await ProduceAsync(cluster[first], records: 5);
         await MoveAsync(cluster, Orders, second);
-        await TestCluster.EventuallyAsync(() => IsAt(cluster, first, Orders, second));
-        await TestCluster.EventuallyAsync(() => !cluster[first].Node.Host.TryGet(Orders, out _));
+        await BrokerCluster.EventuallyAsync(() => IsAt(cluster, first, Orders, second));
+        await BrokerCluster.EventuallyAsync(() => !cluster[first].Node.Host.TryGet(Orders, out _));
 
         await cluster.KillAsync(second);
         await MoveAsync(cluster, Orders, first);
-        await TestCluster.EventuallyAsync(() => cluster[first].Node.Host.TryGet(Orders, out _));
+        await BrokerCluster.EventuallyAsync(() => cluster[first].Node.Host.TryGet(Orders, out _));
         await cluster.StartAsync(second);
 
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b => IsAt(cluster, b.Member.Metadata.SelfId.Value, Orders, first))
         );
         Assert.True(cluster[first].Node.Host.TryGet(Orders, out var partition));
@@ -47,7 +47,7 @@ public sealed class RollbackTests
     [Fact]
     public async Task A_replica_reassigned_while_its_broker_was_down_is_deleted_permanently_on_restart()
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster[1]
             .Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
         await cluster.EverywhereAsync("__consumer_offsets", static p => !p.Leader.IsNone && p.State.InSync.Length == 3);
@@ -55,12 +55,12 @@ public sealed class RollbackTests
         await cluster.KillAsync(3);
         var moved = new TopicPartition("__consumer_offsets", 0);
         await MoveAsync(cluster, moved, 1, 2, Joined);
-        await TestCluster.EventuallyAsync(() => IsAt(cluster, 1, moved, 1, 2, Joined));
+        await BrokerCluster.EventuallyAsync(() => IsAt(cluster, 1, moved, 1, 2, Joined));
 
         for (var run = 0; run < 2; run++)
         {
             await cluster.StartAsync(3);
-            await TestCluster.EventuallyAsync(() =>
+            await BrokerCluster.EventuallyAsync(() =>
                 !cluster[3].Node.Host.TryGet(moved, out _) && cluster[3].Node.Host.ListLeftovers().Count == 0
             );
             Assert.True(cluster[3].Node.Host.TryGet(new TopicPartition("__consumer_offsets", 1), out _));
@@ -74,12 +74,12 @@ public sealed class RollbackTests
         }
     }
 
-    private static bool IsAt(TestCluster cluster, int observer, TopicPartition name, params int[] brokers) =>
+    private static bool IsAt(BrokerCluster cluster, int observer, TopicPartition name, params int[] brokers) =>
         cluster.Image(observer).TopicsByName[name.Topic].Partitions[name.Partition] is { HasTarget: false } partition
         && partition.Assignment.Select(static r => r.Node.Value).SequenceEqual(brokers)
         && brokers.Contains(partition.Leader.Value);
 
-    private static async Task MoveAsync(TestCluster cluster, TopicPartition name, params int[] brokers)
+    private static async Task MoveAsync(BrokerCluster cluster, TopicPartition name, params int[] brokers)
     {
         var moved = await cluster.DecideAsync(m =>
             m.DecideReassign([new(name.Topic, name.Partition, [.. brokers])], allowReplicationFactorChange: false)

@@ -13,7 +13,7 @@ public sealed class ShareAttemptTests
     [Fact]
     public async Task A_shutdown_does_not_count_as_a_failed_delivery()
     {
-        await using var cluster = await TestCluster.FormedAsync(1);
+        await using var cluster = await BrokerCluster.FormedAsync(1);
         using var before = await RawShareMember.StartAsync(await ConnectAsync(cluster, 1), "jobs", 1, TwoAttempts);
         Assert.Equal("0-0#1", await before.FetchAsync(1));
 
@@ -27,7 +27,7 @@ public sealed class ShareAttemptTests
     [Fact]
     public async Task A_member_with_an_isolated_record_gets_no_other_record_from_any_broker()
     {
-        await using var cluster = await TestCluster.FormedAsync(2, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(2, isSteady: true);
         using var admin = new RawShareMember(await ConnectAsync(cluster, 1), "g", "m", Guid.Empty);
         Assert.Empty(await admin.ConfigureAsync(("share.auto.offset.reset", "earliest"), TwoAttempts));
         await Waiting.UntilAsync(() =>
@@ -67,10 +67,10 @@ public sealed class ShareAttemptTests
         Assert.Equal("0-0#2", await second.FetchAsync(10));
     }
 
-    private static Task<RawClient> ConnectAsync(TestCluster cluster, int node) =>
+    private static Task<RawClient> ConnectAsync(BrokerCluster cluster, int node) =>
         RawClient.ConnectAsync(cluster[node].KafkaEndpoints[0]);
 
-    private static async Task<RawShareMember> SessionAsync(TestCluster cluster, int node, string member = "m")
+    private static async Task<RawShareMember> SessionAsync(BrokerCluster cluster, int node, string member = "m")
     {
         Assert.True(cluster.Image(node).TryGetTopic($"t{node}", out var topic));
         return new(await ConnectAsync(cluster, node), "g", member, topic.Id);

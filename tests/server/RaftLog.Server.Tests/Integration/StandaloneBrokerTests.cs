@@ -173,7 +173,7 @@ public sealed class StandaloneBrokerTests
         const string Delay = "group.initial.rebalance.delay.ms";
         await using var alone = await StartAsync(new MemoryDisk());
         await using var told = await StartAsync(new MemoryDisk(), static options => options.Groups[Delay] = "2000");
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
 
         var configs = await Task.WhenAll(ConfigsOf(alone), ConfigsOf(told), ConfigsOf(cluster[1]));
 
@@ -249,7 +249,7 @@ public sealed class StandaloneBrokerTests
         await client.CreateTopicAsync("orders");
 
         await Assert.ThrowsAsync<StateJournalFailedException>(() =>
-            broker.Completion.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken)
+            broker.Completion.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken)
         );
     }
 

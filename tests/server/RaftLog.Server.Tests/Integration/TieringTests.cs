@@ -85,7 +85,7 @@ public sealed class TieringTests : IDisposable
     [Slow(SlowBecause.RealTime)]
     public async Task A_follower_serves_evicted_records_and_evicts_nothing_that_its_store_lacks()
     {
-        await using var cluster = new TestCluster(3) { IsSteady = true };
+        await using var cluster = new BrokerCluster(3) { IsSteady = true };
         int[] ids = [1, 2, 3];
         await Task.WhenAll(ids.Select(id => cluster.StartAsync(id, options =>
                 {
@@ -127,7 +127,7 @@ public sealed class TieringTests : IDisposable
     [Slow(SlowBecause.RealTime)]
     public async Task A_backup_is_incomplete_if_a_leader_has_another_store_than_the_controller()
     {
-        await using var cluster = new TestCluster(3) { IsSteady = true };
+        await using var cluster = new BrokerCluster(3) { IsSteady = true };
         int[] ids = [1, 2, 3];
         await Task.WhenAll(ids.Select(id => cluster.StartAsync(id, options => options.Tiering.Url = UrlOf(id))));
         await cluster.CreateAsync("a", [1]);

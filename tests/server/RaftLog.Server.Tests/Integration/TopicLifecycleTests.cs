@@ -14,7 +14,7 @@ public sealed class TopicLifecycleTests
     public async Task A_leaderless_partition_does_not_block_changes_to_other_topics()
     {
         // Without witnesses, two replicas need each other.
-        await using var cluster = await TestCluster.FormedAsync(3, formatLevelMax: 1, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, formatLevelMax: 1, isSteady: true);
         var controller = await cluster.ControllerAsync();
         var away = controller == 3 ? 2 : 3;
         var metadata = cluster[controller].Member.Metadata;
@@ -55,7 +55,7 @@ public sealed class TopicLifecycleTests
     [Fact]
     public async Task Topic_changes_are_logged_with_the_requesting_client()
     {
-        await using var cluster = await TestCluster.FormedAsync(1);
+        await using var cluster = await BrokerCluster.FormedAsync(1);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
         client.ClientId = "deployer";
 
@@ -88,7 +88,7 @@ public sealed class TopicLifecycleTests
     [Fact]
     public async Task Compaction_below_its_format_level_reports_the_fallback_once()
     {
-        await using var cluster = await TestCluster.FormedAsync(1, ClusterFeatures.CompactionLevel - 1);
+        await using var cluster = await BrokerCluster.FormedAsync(1, ClusterFeatures.CompactionLevel - 1);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
 
         await client.CreateTopicAsync("plain");

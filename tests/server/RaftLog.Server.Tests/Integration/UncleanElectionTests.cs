@@ -48,7 +48,7 @@ public sealed class UncleanElectionTests
     [InlineData(false)]
     public async Task A_partition_whose_only_replica_is_lost_restarts_empty_when_it_is_named(bool isReplaced)
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.StartAsync(7);
         await cluster.CreateAsync(Orders.Topic, 7);
         await ProduceAsync(cluster, records: 5);
@@ -59,7 +59,7 @@ public sealed class UncleanElectionTests
         else
             await cluster.DecideAsync(static machine => machine.DecideUnregisterBroker(new NodeId(7)));
 
-        await TestCluster.EventuallyAsync(async () => (await ElectAsync(cluster)).Error == ErrorCode.None);
+        await BrokerCluster.EventuallyAsync(async () => (await ElectAsync(cluster)).Error == ErrorCode.None);
 
         Assert.Equal(0, await ProduceAsync(cluster, records: 2));
     }
@@ -68,7 +68,7 @@ public sealed class UncleanElectionTests
     public async Task An_election_waits_for_a_broker_that_is_replaying_its_wal()
     {
         using var disk = new HangingDisk();
-        await using var cluster = new TestCluster(3) { OwnDisk = id => id == 7 ? disk.Disk : null };
+        await using var cluster = new BrokerCluster(3) { OwnDisk = id => id == 7 ? disk.Disk : null };
         await cluster.StartAllAsync(1, 2, 3);
         await cluster.StartAllAsync(7, 8);
         await cluster.CreateAsync(Orders.Topic, 1, 7, 8);
@@ -82,7 +82,7 @@ public sealed class UncleanElectionTests
         disk.Hang(StateJournal.Path);
 
         var started = Task.Run(() => cluster.StartAsync(7), TestContext.Current.CancellationToken);
-        await TestCluster.EventuallyAsync(() => disk.IsBlocking);
+        await BrokerCluster.EventuallyAsync(() => disk.IsBlocking);
         var (error, message) = await ElectAsync(cluster);
 
         Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, error);
@@ -137,7 +137,7 @@ public sealed class UncleanElectionTests
 
         await cluster.StartAllAsync(7, 8);
 
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             new[] { 7, 8 }.All(id => cluster[id].Node.Host.TryGet(Orders, out var replica) && replica.IsRefilling)
         );
         var ready = await HealthTests.GetAsync(cluster[7], "/readyz?verbose");
@@ -185,7 +185,7 @@ public sealed class UncleanElectionTests
     [Fact]
     public async Task A_broker_of_an_older_release_is_named_in_the_response()
     {
-        await using var cluster = new TestCluster(3) { FormatLevelMax = ClusterFeatures.UncleanElectionLevel - 1 };
+        await using var cluster = new BrokerCluster(3) { FormatLevelMax = ClusterFeatures.UncleanElectionLevel - 1 };
         await cluster.StartAllAsync(1, 2, 3);
         await cluster.CreateAsync(Orders.Topic, 1, 3);
         Assert.Equal(ErrorCode.ElectionNotNeeded, (await ElectAsync(cluster)).Error);
@@ -197,51 +197,51 @@ public sealed class UncleanElectionTests
         Assert.Contains("First upgrade or unregister these brokers: ", message, StringComparison.Ordinal);
     }
 
-    private static async Task<TestCluster> WithRecordsAsync(int count)
+    private static async Task<BrokerCluster> WithRecordsAsync(int count)
     {
-        var cluster = new TestCluster(3) { FormatLevelMax = ClusterFeatures.UncleanElectionLevel };
+        var cluster = new BrokerCluster(3) { FormatLevelMax = ClusterFeatures.UncleanElectionLevel };
         await cluster.StartAllAsync(1, 2, 3);
         await cluster.StartAllAsync(7, 8);
         await cluster.CreateAsync(Orders.Topic, 1, 7, 8);
         Assert.Equal(0, await ProduceAsync(cluster, count));
 
         // The other two replicas can commit without the future survivor, so wait until it has caught up.
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster[1].Node.Host.TryGet(Orders, out var replica) && replica.Status.HighWatermark.Value == count
         );
         return cluster;
     }
 
-    private static async Task MoveAsync(TestCluster cluster, TopicPartition name, params int[] brokers)
+    private static async Task MoveAsync(BrokerCluster cluster, TopicPartition name, params int[] brokers)
     {
         var moved = await cluster.DecideAsync(m =>
             m.DecideReassign([new(name.Topic, name.Partition, [.. brokers])], true)
         );
         Assert.Equal(ErrorCode.None, moved[0].Error);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Image(2).TopicsByName[name.Topic].Partitions[name.Partition] is { HasTarget: false } partition
             && partition.Assignment.Select(static r => r.Node.Value).SequenceEqual(brokers)
         );
     }
 
     /// <summary>Kills brokers, and waits until the controller has noticed.</summary>
-    private static async Task LoseAsync(TestCluster cluster, params int[] brokers)
+    private static async Task LoseAsync(BrokerCluster cluster, params int[] brokers)
     {
         foreach (var id in brokers)
             await cluster.KillAsync(id);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b => brokers.All(id => b.Member.Metadata.Image.Brokers[id].IsFenced))
         );
     }
 
-    private static async Task ElectSuccessfullyAsync(TestCluster cluster)
+    private static async Task ElectSuccessfullyAsync(BrokerCluster cluster)
     {
         var (error, message) = await ElectAsync(cluster);
         Assert.Equal(ErrorCode.None, error);
         Assert.Matches(@"^Records starting at offset \d+ may be lost\.", message);
     }
 
-    private static async Task<(ErrorCode Error, string? Message)> ElectAsync(TestCluster cluster)
+    private static async Task<(ErrorCode Error, string? Message)> ElectAsync(BrokerCluster cluster)
     {
         var request = AdminRequests.Elect(1, "orders", 0);
         request.TimeoutMs = 20_000;
@@ -251,7 +251,7 @@ public sealed class UncleanElectionTests
         return (row.ErrorCode, row.ErrorMessage);
     }
 
-    private static async Task<ElectLeadersResponse> AskAsync(TestCluster cluster, ElectLeadersRequest request)
+    private static async Task<ElectLeadersResponse> AskAsync(BrokerCluster cluster, ElectLeadersRequest request)
     {
         using var client = await RawClient.ConnectAsync(cluster[2].KafkaEndpoints[0]);
         return await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(request, 2);
@@ -261,7 +261,7 @@ public sealed class UncleanElectionTests
     /// Produces to the current leader as a new idempotent producer, so a retried batch is written once. Returns the
     /// first offset.
     /// </summary>
-    private static async Task<long> ProduceAsync(TestCluster cluster, int records)
+    private static async Task<long> ProduceAsync(BrokerCluster cluster, int records)
     {
         var producer = new RecordBatchOptions
         {
@@ -271,7 +271,7 @@ public sealed class UncleanElectionTests
         };
         var batch = Batches.Of(producer, [.. Enumerable.Range(0, records).Select(static i => $"v{i}")]);
         ProduceResponse.PartitionProduceResponse response = new();
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
         {
             var leader = cluster.Brokers.FirstOrDefault(static broker =>
                 broker.Node.Host.TryGet(Orders, out var replica) && replica.Status.IsLeader
@@ -286,12 +286,12 @@ public sealed class UncleanElectionTests
         return response.BaseOffset;
     }
 
-    private static async Task WholeAsync(TestCluster cluster, int records)
+    private static async Task WholeAsync(BrokerCluster cluster, int records)
     {
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Image(2).TopicsByName["orders"].Partitions[0] is { HasTarget: false, State.InSync.Length: 3 }
         );
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             new[] { 1, 7, 8 }.All(id =>
                 cluster[id].Node.Host.TryGet(Orders, out var replica)
                 && replica.Status.HighWatermark.Value == records

@@ -38,7 +38,7 @@ public sealed class UnregisteredBrokerTests
 
         await cluster.DecideAsync(static machine => machine.DecideUnregisterBroker(new NodeId(3)));
 
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster[1].Member.Metadata.Status.Configuration is { Voters.Count: 2, Learners.Count: 0 }
         );
     }

@@ -16,7 +16,7 @@ public sealed class UpgradeTests : IAsyncDisposable
     private static readonly int[] Ids = [1, 2, 3];
 
     private readonly TransactionCluster _cluster = new(
-        new TestCluster(Ids.Length) { FormatLevelMax = ClusterFeatures.TransactionsLevel - 1 }
+        new BrokerCluster(Ids.Length) { FormatLevelMax = ClusterFeatures.TransactionsLevel - 1 }
     );
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class UpgradeTests : IAsyncDisposable
         // More than a compacted internal topic's segment size, and far less than this topic's segment.bytes.
         for (var i = 0; i < 22; i++)
             await client.CommitAsync(1, records: 50);
-        await TestCluster.EventuallyAsync(() => _cluster.Nodes.Log.HasMessage("__consumer_offsets is not compacted"));
+        await BrokerCluster.EventuallyAsync(() => _cluster.Nodes.Log.HasMessage("__consumer_offsets is not compacted"));
 
         _cluster.Nodes.FormatLevelMax = ClusterFeatures.TransactionsLevel;
         foreach (var id in Ids)
@@ -50,7 +50,7 @@ public sealed class UpgradeTests : IAsyncDisposable
 
         // A transaction that began before the feature upgrade ends with its original protocol.
         Assert.Equal(ErrorCode.None, await UpgradeFeatureAsync());
-        await TestCluster.EventuallyAsync(() => _cluster.Nodes.Brokers.All(HasProtocolV2));
+        await BrokerCluster.EventuallyAsync(() => _cluster.Nodes.Brokers.All(HasProtocolV2));
         await client.EndAsync(commits: true);
         Assert.Equal(2, await client.StablePositionAsync());
 
@@ -74,7 +74,7 @@ public sealed class UpgradeTests : IAsyncDisposable
             : null;
 
     private Task EveryReplicaAsync(Func<Partition, bool> holds) =>
-        TestCluster.EventuallyAsync(() =>
+        BrokerCluster.EventuallyAsync(() =>
             _cluster.Nodes.Brokers.All(broker => OffsetsOn(broker) is { } replica && holds(replica))
         );
 

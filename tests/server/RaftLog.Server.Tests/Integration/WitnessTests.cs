@@ -17,7 +17,7 @@ public sealed class WitnessTests
     [InlineData(3)]
     public async Task Two_replicas_tolerate_the_loss_of_any_broker_and_refill_it_when_it_returns_empty(int lost)
     {
-        await using var cluster = await TestCluster.FormedAsync(3);
+        await using var cluster = await BrokerCluster.FormedAsync(3);
         await cluster.CreateAsync("orders", 1, 2);
         await ProduceAsync(cluster, "orders", "before");
 
@@ -26,7 +26,7 @@ public sealed class WitnessTests
         await ProduceAsync(cluster, "orders", "meanwhile");
         await cluster.StartAsync(lost);
 
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
+        await BrokerCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
         await cluster.KillAsync(lost == 1 ? 2 : 1);
         await ProduceAsync(cluster, "orders", "after");
         Assert.Equal(["before", "meanwhile", "after"], (await ReadAsync(cluster, "orders")).Distinct());
@@ -35,9 +35,9 @@ public sealed class WitnessTests
     [Fact]
     public async Task Clients_see_the_two_replicas_and_no_witness()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
         await cluster.CreateAsync("orders", 1, 2);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
+        await BrokerCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
         using var client = await RawClient.ConnectAsync(cluster[3].KafkaEndpoints[0]);
 
         var metadata = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
@@ -65,7 +65,7 @@ public sealed class WitnessTests
     [Fact]
     public async Task A_witness_is_added_with_the_third_broker_and_can_swap_with_a_replica()
     {
-        await using var cluster = await TestCluster.FormedAsync(2);
+        await using var cluster = await BrokerCluster.FormedAsync(2);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
         var created = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
             new CreateTopicsRequest
@@ -94,7 +94,7 @@ public sealed class WitnessTests
         Assert.True(cluster.Log.HasMessage("Topic orders has 2 replicas, and no spare broker to host its witnesses"));
 
         await cluster.StartAsync(3);
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
+        await BrokerCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
         Assert.Single(cluster[3].Node.Host.Witnesses.Partitions);
 
         var moved = await client.RoundTripAsync<
@@ -109,7 +109,7 @@ public sealed class WitnessTests
             0
         );
         Assert.Equal(ErrorCode.None, Assert.Single(Assert.Single(moved.Responses).Partitions).ErrorCode);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Brokers.All(b =>
                 IsWhole(b.Member.Metadata.Image, "orders")
                 && b.Member.Metadata.Image.TopicsByName["orders"]
@@ -117,10 +117,10 @@ public sealed class WitnessTests
                     .Replicas.SequenceEqual([new NodeId(3), new NodeId(1)])
             )
         );
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster[2].Node.Host.Witnesses.Partitions.Any() && !cluster[3].Node.Host.Witnesses.Partitions.Any()
         );
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             !cluster[2].Node.Host.Partitions.Any() && cluster[3].Node.Host.Partitions.Any()
         );
 
@@ -134,7 +134,7 @@ public sealed class WitnessTests
     [Fact]
     public async Task Partitions_of_an_earlier_release_get_their_witnesses_once_every_broker_is_upgraded()
     {
-        await using var cluster = await TestCluster.FormedAsync(3, formatLevelMax: 1);
+        await using var cluster = await BrokerCluster.FormedAsync(3, formatLevelMax: 1);
         await cluster.CreateAsync("orders", 1, 2);
         cluster.FormatLevelMax = ClusterFeatures.WitnessLevel;
         for (var id = 1; id <= 3; id++)
@@ -146,7 +146,7 @@ public sealed class WitnessTests
             await cluster.StartAsync(id);
         }
 
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
+        await BrokerCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
     }
 
     /// <summary>
@@ -166,7 +166,7 @@ public sealed class WitnessTests
     }
 
     /// <summary>Retries an acks=all produce until it succeeds, so duplicates are possible.</summary>
-    private static async Task ProduceAsync(TestCluster cluster, string topic, string value)
+    private static async Task ProduceAsync(BrokerCluster cluster, string topic, string value)
     {
         while (true)
         {
@@ -178,10 +178,10 @@ public sealed class WitnessTests
         }
     }
 
-    private static async Task<List<string>> ReadAsync(TestCluster cluster, string topic)
+    private static async Task<List<string>> ReadAsync(BrokerCluster cluster, string topic)
     {
         FetchResponse.PartitionData read = new();
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
         {
             using var client = await RawClient.ConnectAsync(
                 cluster[await LeaderAsync(cluster, topic)].KafkaEndpoints[0]
@@ -192,10 +192,10 @@ public sealed class WitnessTests
         return read.Values();
     }
 
-    private static async Task<int> LeaderAsync(TestCluster cluster, string topic)
+    private static async Task<int> LeaderAsync(BrokerCluster cluster, string topic)
     {
         var leader = 0;
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             (leader = cluster.Brokers.FirstOrDefault(LeadsHere)?.Node.Identity.Node.Value ?? 0) > 0
         );
         return leader;

@@ -11,14 +11,14 @@ public sealed class WrongClockTests
     [Fact]
     public async Task A_leader_whose_clock_is_ahead_of_the_other_brokers_deletes_nothing_by_age()
     {
-        await using var cluster = new TestCluster(3) { ClockAhead = static id => id == 3 ? Year : TimeSpan.Zero };
+        await using var cluster = new BrokerCluster(3) { ClockAhead = static id => id == 3 ? Year : TimeSpan.Zero };
         await cluster.StartAllAsync(1, 2, 3);
         await cluster.CreateAsync("orders", 3);
         using var client = await RawClient.ConnectAsync(cluster[3].KafkaEndpoints[0]);
         await client.ProduceAsync("orders", Batches.Of("a"));
         var host = cluster[3].Node.Host;
 
-        await TestCluster.EventuallyAsync(() => !host.IsClockTrusted);
+        await BrokerCluster.EventuallyAsync(() => !host.IsClockTrusted);
         await host.EnforceRetentionAsync();
 
         var status = Assert.Single(host.Partitions).Status;
@@ -30,24 +30,24 @@ public sealed class WrongClockTests
     public async Task Brokers_that_outnumber_a_wrong_clock_trust_their_clocks()
     {
         var ahead = TimeSpan.Zero;
-        await using var cluster = new TestCluster(3) { ClockAhead = _ => ahead, IsSteady = true };
+        await using var cluster = new BrokerCluster(3) { ClockAhead = _ => ahead, IsSteady = true };
         await cluster.StartAllAsync(1, 2, 3);
         await cluster.StopAsync(3);
         ahead = Year;
 
         await cluster.StartAsync(3);
 
-        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("from the clocks of brokers 1, 2."));
+        await BrokerCluster.EventuallyAsync(() => cluster.Log.HasMessage("from the clocks of brokers 1, 2."));
         Assert.Equal([true, true, false], cluster.Brokers.Select(static broker => broker.Node.Host.IsClockTrusted));
     }
 
     [Fact]
     public async Task Two_brokers_whose_clocks_differ_both_distrust_them()
     {
-        await using var cluster = new TestCluster(2) { ClockAhead = static id => id == 2 ? Year : TimeSpan.Zero };
+        await using var cluster = new BrokerCluster(2) { ClockAhead = static id => id == 2 ? Year : TimeSpan.Zero };
 
         await cluster.StartAllAsync(1, 2);
 
-        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(static broker => !broker.Node.Host.IsClockTrusted));
+        await BrokerCluster.EventuallyAsync(() => cluster.Brokers.All(static broker => !broker.Node.Host.IsClockTrusted));
     }
 }

@@ -16,7 +16,7 @@ public sealed class SourceClusterTests
     [Fact]
     public async Task The_metadata_is_read_although_the_first_handshake_takes_three_seconds()
     {
-        await using var cluster = await TestCluster.FormedAsync(1, isSteady: true);
+        await using var cluster = await BrokerCluster.FormedAsync(1, isSteady: true);
         var requested = new TaskCompletionSource();
         using var proxy = new TcpProxy(async connection =>
         {
@@ -30,7 +30,7 @@ public sealed class SourceClusterTests
         var reading = source.ReadMetadataAsync([], Ct);
         requested.SetResult();
 
-        Assert.NotEmpty((await reading.WaitAsync(TestCluster.WaitTimeout, Ct)).ClusterId);
+        Assert.NotEmpty((await reading.WaitAsync(BrokerCluster.WaitTimeout, Ct)).ClusterId);
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class SourceClusterTests
         await using var source = SourceAt(closed.EndPoint);
 
         var failure = await Assert.ThrowsAsync<SourceException>(() =>
-            source.ReadMetadataAsync([], Ct).WaitAsync(TestCluster.WaitTimeout, Ct)
+            source.ReadMetadataAsync([], Ct).WaitAsync(BrokerCluster.WaitTimeout, Ct)
         );
 
         Assert.Equal("unreachable", failure.Problem.Code);

@@ -216,7 +216,7 @@ public class KafkaNamesTests
     [Fact]
     public async Task Sums_over_the_brokers_of_a_cluster_count_everything_once_also_after_the_loss_of_the_controller()
     {
-        await using var cluster = new TestCluster(3);
+        await using var cluster = new BrokerCluster(3);
         await Task.WhenAll(
             Enumerable
                 .Range(1, 3)
@@ -254,7 +254,7 @@ public class KafkaNamesTests
         );
 
         Task AddUpAsync(params (string Name, double Sum)[] wanted) =>
-            TestCluster.EventuallyAsync(
+            BrokerCluster.EventuallyAsync(
                 async () =>
                 {
                     var texts = await Task.WhenAll(

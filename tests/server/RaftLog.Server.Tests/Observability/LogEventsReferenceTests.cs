@@ -33,7 +33,7 @@ public class LogEventsReferenceTests
     [Fact]
     public void Reference_matches_the_log_methods()
     {
-        var path = Path.Combine(RepositoryRoot(), "docs", "reference", "log-events.md");
+        var path = Path.Combine(Repository.Root, "docs", "reference", "log-events.md");
         var rows = Events.Select(static each =>
             $"| {each.Message.EventId} | `{each.Name}` | {NameOf(each.Message.Level)} | `{each.Message.Message.Replace("|", "\\|", StringComparison.Ordinal).Replace('`', '\'')}` |\n"
         );

@@ -21,7 +21,7 @@ public partial class MetricsReferenceTests
     [Fact]
     public void Reference_matches_the_registry()
     {
-        var path = Path.Combine(RepositoryRoot(), "docs", "reference", "metrics.md");
+        var path = Path.Combine(Repository.Root, "docs", "reference", "metrics.md");
         var rows = Collectors()
             .Select(static c =>
                 $"| `{c.Name}` | {c.GetType().Name} | {string.Join(", ", c.LabelNames)} | {c.Help} |\n"
@@ -38,7 +38,7 @@ public partial class MetricsReferenceTests
     {
         var declared = Directory
             .GetFiles(
-                Path.Combine(RepositoryRoot(), "src", "RaftLog.Server.Observability"),
+                Path.Combine(Repository.Root, "src", "RaftLog.Server.Observability"),
                 "*.cs",
                 SearchOption.AllDirectories
             )

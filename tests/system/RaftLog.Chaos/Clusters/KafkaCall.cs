@@ -1,6 +1,5 @@
 using System.Buffers;
 using RaftLog.Protocol;
-using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Chaos.Clusters;
 

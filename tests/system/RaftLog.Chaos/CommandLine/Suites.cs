@@ -25,7 +25,7 @@ internal static class Suites
             new KillSuite(run.Broker, run.Get(Kills), run.Get(Seed), run.Get(Slack), run.Verdict).RunAsync()
         ),
         new("fsync-order", "Checks that each acknowledgement follows its fsync.", [], run =>
-            new FsyncOrderSuite(run.Get(Broker), run.Verdict).RunAsync()
+            new FsyncOrderSuite(run.Get(Flags.Broker), run.Verdict).RunAsync()
         ),
         new("startup", "Measures the startup time.", [Slack], run =>
             new StartupSuite(run.Broker, run.Get(Slack), run.Verdict).RunAsync()
@@ -175,7 +175,7 @@ internal static class Suites
             [Page.Default(Runbook), Slack, CliOrPath],
             run =>
                 new OperationsSuite(
-                    run.Get(Broker),
+                    run.Get(Flags.Broker),
                     run.Get(CliOrPath),
                     run.Get(Page),
                     run.Get(Slack),
@@ -184,7 +184,7 @@ internal static class Suites
         ),
         new("securing", "Enables TLS, SASL and ACLs in a cluster under load.", [Slack, CliOrPath], run =>
             new SecuringSuite(
-                run.Get(Broker),
+                run.Get(Flags.Broker),
                 run.Get(CliOrPath),
                 Runbook,
                 SecuringPage,
@@ -212,10 +212,10 @@ internal static class Suites
             )
         ),
         new("upgrade", "Upgrades a cluster of the previous release under load.", [PreviousBroker, Level], run =>
-            new UpgradeSuite(run.Get(Broker), run.Get(PreviousBroker), run.Get(Level), run.Verdict).RunAsync()
+            new UpgradeSuite(run.Get(Flags.Broker), run.Get(PreviousBroker), run.Get(Level), run.Verdict).RunAsync()
         ),
         new("record-fixtures", "Records the stored data of a released broker.", [Level, Output], run =>
-            new FixtureRecorder(run.Get(Broker), run.Get(Level), run.Get(Output), run.Verdict).RunAsync()
+            new FixtureRecorder(run.Get(Flags.Broker), run.Get(Level), run.Get(Output), run.Verdict).RunAsync()
         ),
         new(
             "downgrade",
@@ -236,7 +236,7 @@ internal static class Suites
             new LostMajoritySuite(run.Broker, run.Verdict).RunAsync()
         ),
         new("disk-faults", "Gives one broker a slow, failing or full disk.", [ReplicaCount], run =>
-            new DiskFaultsSuite(run.Get(Broker), run.Get(ReplicaCount), run.Verdict).RunAsync()
+            new DiskFaultsSuite(run.Get(Flags.Broker), run.Get(ReplicaCount), run.Verdict).RunAsync()
         ),
         new("power-cuts", "Cuts the power of brokers under mixed load.", [Cuts.Default(20), Seed], run =>
             new PowerCutsSuite(run.Broker, run.Get(Cuts), run.Get(Seed), run.Verdict).RunAsync()

@@ -11,15 +11,14 @@ internal sealed class GroupClients(string bootstrap, string topic, int sessionMs
 {
     private const string PythonProgram = "/usr/bin/python3";
 
-    private readonly string? _interop = FindInterop();
     private int _actors;
 
     /// <summary>The reason that kafka-python is unavailable; null if it is available.</summary>
     internal string? WithoutPython { get; } = WhyNotPython();
 
     /// <summary>The reason that kafkajs is unavailable; null if it is available.</summary>
-    internal string? WithoutKafkaJs =>
-        _interop is null || !Directory.Exists(Path.Combine(_interop, "kafkajs", "node_modules", "kafkajs"))
+    internal string? WithoutKafkaJs { get; } =
+        !Directory.Exists(Script("kafkajs/node_modules/kafkajs"))
             ? "kafkajs is not installed (npm install in tests/system/interop/kafkajs)"
         : Programs.Find("node") is null ? "there is no node"
         : null;
@@ -58,32 +57,12 @@ internal sealed class GroupClients(string bootstrap, string topic, int sessionMs
 
     private static string Session(int sessionMs) => sessionMs.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>
-    /// Finds the interop scripts in the source tree, assuming that this program runs from its build directory.
-    /// </summary>
-    private static string? FindInterop()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            var interop = Path.Combine(folder.FullName, "tests", "interop");
-            if (File.Exists(Path.Combine(interop, "group_member.py")))
-                return interop;
-        }
-
-        return null;
-    }
-
-    private static string? WhyNotPython()
-    {
-        if (FindInterop() is null)
-            return "tests/system/interop is not there";
-        return new ProcessCommand(PythonProgram, "-c", "import kafka").TryRun() is null
+    private static string? WhyNotPython() =>
+        new ProcessCommand(PythonProgram, "-c", "import kafka").TryRun() is null
             ? null
             : "python3-kafka is not installed";
-    }
 
-    private string Script(string name) =>
-        Path.Combine(_interop ?? throw new InvalidOperationException("tests/system/interop is not there."), name);
+    private static string Script(string name) => Repository.PathOf($"tests/system/interop/{name}");
 
     private GroupMember Start(string client, GroupHistory history, IReadOnlyList<string> command)
     {

@@ -1,6 +1,5 @@
 using System.Net;
 using RaftLog.Chaos.Clusters;
-using RaftLog.Chaos.Tiering;
 
 namespace RaftLog.Chaos.Operations;
 

@@ -138,7 +138,7 @@ public sealed class GroupShardTests
         work.RunOne();
 
         broker.Host.Cleaner.Options = new CleanerOptions();
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
         {
             broker.Host.Cleaner.CheckNow();
             return (tombstonesGo ? partition.CompactionProgress.Horizon : partition.CompactionProgress.End)

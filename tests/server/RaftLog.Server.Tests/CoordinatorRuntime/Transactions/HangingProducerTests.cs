@@ -33,7 +33,7 @@ public sealed class HangingProducerTests
         var clock = Stopwatch.StartNew();
         using var silent = await AddOffsetsAsync(cluster, "silent");
 
-        var stopping = cluster.Nodes[await cluster.CoordinatorAsync()].StopAsync(TestCluster.WaitTimeout);
+        var stopping = cluster.Nodes[await cluster.CoordinatorAsync()].StopAsync(BrokerCluster.WaitTimeout);
         await silent.AssertClosedAsync();
 
         // Only a lower bound, which a slow machine cannot break.
@@ -46,7 +46,7 @@ public sealed class HangingProducerTests
         var coordinator = await cluster.CoordinatorAsync();
         var restarted = (coordinator % 3) + 1;
         await cluster.Nodes.StopAsync(restarted);
-        await TestCluster.EventuallyAsync(() => cluster.Nodes.Image(coordinator).Brokers[restarted].IsFenced);
+        await BrokerCluster.EventuallyAsync(() => cluster.Nodes.Image(coordinator).Brokers[restarted].IsFenced);
         await cluster.StartBrokerAsync(restarted);
     }
 
@@ -60,7 +60,7 @@ public sealed class HangingProducerTests
             "g"
         );
         RawClient? client = null;
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
         {
             client?.Dispose();
             client = await RawClient.ConnectAsync(cluster.Nodes[await cluster.CoordinatorAsync()].KafkaEndpoints[0]);

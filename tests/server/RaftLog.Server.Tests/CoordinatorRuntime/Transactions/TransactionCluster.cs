@@ -12,16 +12,16 @@ namespace RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 /// Real brokers with one transaction coordinator. Requests are retried on each broker in turn until a response is not
 /// retriable.
 /// </summary>
-internal sealed class TransactionCluster(TestCluster nodes) : IAsyncDisposable
+internal sealed class TransactionCluster(BrokerCluster nodes) : IAsyncDisposable
 {
-    internal TestCluster Nodes => nodes;
+    internal BrokerCluster Nodes => nodes;
 
     internal static async Task<TransactionCluster> StartAsync(
         int brokers,
         int formatLevel = ClusterFeatures.FormatLevelMax
     )
     {
-        var cluster = new TransactionCluster(new TestCluster(brokers) { FormatLevelMax = formatLevel });
+        var cluster = new TransactionCluster(new BrokerCluster(brokers) { FormatLevelMax = formatLevel });
         await Task.WhenAll(Enumerable.Range(1, brokers).Select(cluster.StartBrokerAsync));
         return cluster;
     }
@@ -38,7 +38,7 @@ internal sealed class TransactionCluster(TestCluster nodes) : IAsyncDisposable
                 options.Transactions[BrokerConfigs.TransactionStateLogNumPartitions] = "1";
                 options.Transactions[BrokerConfigs.TransactionMaxTimeoutMs] = $"{TransactionRequests.LongMs}";
             })
-            .WaitAsync(TestCluster.WaitTimeout);
+            .WaitAsync(BrokerCluster.WaitTimeout);
 
     /// <summary>Creates a topic of one partition on these brokers.</summary>
     internal async Task CreateAsync(string topic, params int[] brokers)
@@ -79,7 +79,7 @@ internal sealed class TransactionCluster(TestCluster nodes) : IAsyncDisposable
                 if (isFinal?.Invoke(response) ?? !ErrorIn(response).IsRetriable())
                     return response;
                 Assert.True(
-                    clock.Elapsed < TestCluster.WaitTimeout,
+                    clock.Elapsed < BrokerCluster.WaitTimeout,
                     $"No final answer to {TResponse.Api}; the last was {ErrorIn(response)}."
                 );
             }

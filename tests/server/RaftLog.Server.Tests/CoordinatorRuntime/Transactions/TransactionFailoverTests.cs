@@ -105,7 +105,7 @@ public sealed class TransactionFailoverTests
         Assert.False(cluster.Nodes.Image(1).TryGetTopic(TopicNames.TransactionState, out _));
 
         await RestartAsync(3);
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Nodes.Brokers.All(static broker =>
                 broker.Member.Metadata.Image.FormatLevel == ClusterFeatures.TransactionsLevel
             )
@@ -117,7 +117,7 @@ public sealed class TransactionFailoverTests
         Assert.Equal("1", await cluster.SettledAsync("t"));
         Assert.False(cluster.Nodes.Image(1).Features.ContainsKey(ClusterFeatures.TransactionVersion));
         Assert.Equal(ErrorCode.None, await cluster.ErrorAsync<UpdateFeaturesResponse>(upgrade, 2));
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
             cluster.Nodes.Image(1).Features.GetValueOrDefault(ClusterFeatures.TransactionVersion) == 2
         );
 

@@ -22,7 +22,7 @@ public sealed class AuditTests
     [Fact]
     public async Task A_forwarded_change_is_audited_once_with_the_original_client()
     {
-        await using var cluster = new TestCluster(3) { IsSteady = true };
+        await using var cluster = new BrokerCluster(3) { IsSteady = true };
         await cluster.StartAllAsync(1, 2, 3);
         var controller = await cluster.ControllerAsync();
         var other = controller == 1 ? 2 : 1;
@@ -455,7 +455,7 @@ public sealed class AuditTests
     [Fact]
     public async Task Events_of_all_brokers_are_in_the_topic()
     {
-        await using var cluster = new TestCluster(3);
+        await using var cluster = new BrokerCluster(3);
         await Task.WhenAll(
             ((int[])[1, 2, 3]).Select(id =>
                 cluster.StartAsync(id, static options => options.Security.Audit.Topic = "audit")
@@ -532,7 +532,7 @@ public sealed class AuditTests
 
         await client.CreateTopicAsync("orders");
 
-        await TestCluster.EventuallyAsync(() => log.HasMessage(why));
+        await BrokerCluster.EventuallyAsync(() => log.HasMessage(why));
         var fetched = await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("audit", 0, 0), 11);
         Assert.True(fetched.Only().Records.Bytes.IsEmpty);
     }
@@ -573,7 +573,7 @@ public sealed class AuditTests
 
     /// <summary>The topic is created on the first event, and appears in the metadata before it has a leader.</summary>
     private static Task DeletionsAreInTheTopicAsync(IEnumerable<BrokerServer> brokers, params string[] deleted) =>
-        TestCluster.EventuallyAsync(async () =>
+        BrokerCluster.EventuallyAsync(async () =>
         {
             var text = "";
             foreach (var broker in brokers)

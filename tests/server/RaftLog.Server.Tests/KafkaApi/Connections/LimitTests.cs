@@ -53,7 +53,7 @@ public sealed class LimitTests
         await using var _ = broker;
         using var client = await broker.ConnectAsync();
         // The idle timer starts once the connection is registered.
-        await TestCluster.EventuallyAsync(() => broker.Connections.Connections.Count == 1);
+        await BrokerCluster.EventuallyAsync(() => broker.Connections.Connections.Count == 1);
 
         time.Advance(TimeSpan.FromMinutes(9));
         Assert.Empty(broker.Metrics.Ends);
@@ -110,7 +110,7 @@ public sealed class LimitTests
         for (var pieces = 1; pieces <= 3; pieces++)
         {
             await client.SendRawAsync(new byte[1000]);
-            await TestCluster.EventuallyAsync(() => memory.HeldBytes >= pieces * 1000);
+            await BrokerCluster.EventuallyAsync(() => memory.HeldBytes >= pieces * 1000);
             time.Advance(TimeSpan.FromSeconds(20));
         }
 
@@ -118,7 +118,7 @@ public sealed class LimitTests
         time.Advance(TimeSpan.FromSeconds(20));
 
         await client.AssertClosedAsync();
-        await TestCluster.EventuallyAsync(() => memory.HeldBytes == 0);
+        await BrokerCluster.EventuallyAsync(() => memory.HeldBytes == 0);
     }
 
     [Fact]
@@ -237,7 +237,7 @@ public sealed class LimitTests
         await using var _ = broker;
         await ProduceAndCloseWithoutMemoryAsync(broker);
 
-        await TestCluster.EventuallyAsync(() =>
+        await BrokerCluster.EventuallyAsync(() =>
         {
             time.Advance(TimeSpan.FromSeconds(10));
             return broker.Metrics.Ends.Count == 1;

@@ -152,7 +152,7 @@ public sealed class ApiTableTests
     {
         await using var broker = await TestBroker.StartAsync();
         var expected = Render(broker.Connections.Apis);
-        var path = FindUpwards("docs/reference/kafka-compatibility.md");
+        var path = Repository.PathOf("docs/reference/kafka-compatibility.md");
         var text = await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken);
         var start = text.IndexOf(TableStart, StringComparison.Ordinal) + TableStart.Length;
         var end = text.IndexOf(TableEnd, StringComparison.Ordinal);
@@ -183,22 +183,6 @@ public sealed class ApiTableTests
         }
 
         return text.Append('\n').ToString();
-    }
-
-    private static string FindUpwards(string relative)
-    {
-        for (
-            var directory = new DirectoryInfo(AppContext.BaseDirectory);
-            directory is not null;
-            directory = directory.Parent
-        )
-        {
-            var candidate = Path.Combine(directory.FullName, relative);
-            if (File.Exists(candidate))
-                return candidate;
-        }
-
-        throw new FileNotFoundException($"{relative} is not above {AppContext.BaseDirectory}.");
     }
 
     private sealed class Broken(IRequestHandler handler) : IRequestHandler

@@ -228,7 +228,7 @@ public sealed class GroupTests
         await client.SendAsync(Commit(8, Guid.Empty, 7, "someone-else"), 8);
 
         // The commit takes effect immediately, although its response is queued behind the join.
-        await TestCluster.EventuallyAsync(async () =>
+        await BrokerCluster.EventuallyAsync(async () =>
             await FetchAsync(other, 8, Guid.Empty, "someone-else") is (7, _, _)
         );
     }

@@ -82,7 +82,7 @@ public sealed class CorruptPrefixTests
         Assert.Equal(ErrorCode.PolicyViolation, (await DeleteAsync(topic, 2)).ErrorCode);
 
         await topic.Kafka.RoundTripAsync<EndTxnResponse>(TransactionRequests.End("tx", producer, commits), 3);
-        await TestCluster.EventuallyAsync(async () => (await topic.FetchAsync(2)).LastStableOffset == 5);
+        await BrokerCluster.EventuallyAsync(async () => (await topic.FetchAsync(2)).LastStableOffset == 5);
 
         Assert.Equal(expected, (await DeleteAsync(topic, 2)).ErrorCode);
     }

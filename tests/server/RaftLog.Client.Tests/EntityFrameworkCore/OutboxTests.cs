@@ -1,0 +1,275 @@
+using System.Data.Common;
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using System.Transactions;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using RaftLog.Client.EntityFrameworkCore;
+
+namespace RaftLog.Client.Tests.EntityFrameworkCore;
+
+/// <summary>Adding records, and publishing them while nothing fails but the application's transactions.</summary>
+public class OutboxTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Only_committed_records_are_published_and_each_commit_wakes_the_relay()
+    {
+        await using var scene = await Scene.StartAsync();
+        var host = await scene.StartInstanceAsync(static o => o.PollInterval = TimeSpan.FromHours(1));
+        await using var scope = host.Services.CreateAsyncScope();
+        var shop = scope.ServiceProvider.GetRequiredService<Shop>();
+
+        foreach (var commits in (bool[])[false, true])
+        {
+            await shop
+                .Database.CreateExecutionStrategy()
+                .ExecuteAsync(async () =>
+                {
+                    await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+                    await shop.AddRecordAsync("orders", "k", $"commits={commits}", ct: Ct);
+                    await shop.SaveChangesAsync(Ct);
+                    await (commits ? transaction.CommitAsync(Ct) : transaction.RollbackAsync(Ct));
+                });
+        }
+
+        await shop.AddRecordAsync("orders", "k", "never saved", ct: Ct);
+        await Scene.SaveAsync(host, "orders", "k:saved");
+        Assert.Equal(["k:commits=True", "k:saved"], await scene.ReadAsync("orders"));
+    }
+
+    [Fact]
+    public async Task An_unsaved_record_fails_the_commit_of_its_transaction_and_a_save_after_the_rollback()
+    {
+        await using var scene = await Scene.StartAsync();
+        var host = await scene.StartInstanceAsync();
+        await using var scope = host.Services.CreateAsyncScope();
+        var shop = scope.ServiceProvider.GetRequiredService<Shop>();
+
+        await shop
+            .Database.CreateExecutionStrategy()
+            .ExecuteAsync(async () =>
+            {
+                await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+                await shop.AddRecordAsync("orders", "k", "rolled back", ct: Ct);
+                await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync(Ct));
+            });
+        await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
+
+        shop.ChangeTracker.Clear();
+        await shop.AddRecordAsync("orders", "k", "later", ct: Ct);
+        await shop.SaveChangesAsync(Ct);
+        Assert.Equal(["k:later"], await scene.ReadAsync("orders"));
+    }
+
+    [Fact]
+    public async Task The_relay_does_not_run_the_applications_save_and_a_repeated_registration_is_harmless()
+    {
+        await using var scene = await Scene.StartAsync();
+        var writer = await scene.StartInstanceAsync(static o => o.RunsRelay = false, static b => b.AddOutbox<Shop>());
+        await Scene.SaveAsync(writer, "orders", "k:1");
+
+        await scene.StartInstanceAsync(database: static o => o.AddInterceptors(new NeedsUser()));
+
+        Assert.Equal(["k:1"], await scene.ReadAsync("orders"));
+    }
+
+    [Fact]
+    public async Task The_records_of_one_context_keep_their_order_across_batches()
+    {
+        await using var scene = await Scene.StartAsync();
+        var host = await scene.StartInstanceAsync();
+        string[] records =
+        [
+            .. Enumerable.Range(0, 2500).Select(static n => $"k:{n}{new string('x', n % 500 == 0 ? 50_000 : 0)}"),
+        ];
+
+        await Scene.SaveAsync(host, "orders", records);
+
+        Assert.Equal(records, await scene.ReadAsync("orders"));
+    }
+
+    [Fact]
+    public async Task A_record_keeps_its_options_and_its_trace_and_gets_its_own_id()
+    {
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = static source => source.Name == RaftLogTelemetry.ActivitySourceName,
+            Sample = static (ref _) => ActivitySamplingResult.AllData,
+        };
+        ActivitySource.AddActivityListener(listener);
+        await using var scene = await Scene.StartAsync();
+        await scene.Broker.CreateTopicAsync("wide", partitions: 4, cancellationToken: Ct);
+        var host = await scene.StartInstanceAsync(add: static b =>
+            b.AddProducer<string, Effect>(static o => o.ValueSerializer = Serdes.Json<Effect>())
+        );
+        await using var scope = host.Services.CreateAsyncScope();
+        var shop = scope.ServiceProvider.GetRequiredService<Shop>();
+        var options = new RecordOptions
+        {
+            Partition = 3,
+            Timestamp = DateTimeOffset.UtcNow.Date,
+            Headers =
+            [
+                RecordHeaders.Text("größe", "1"),
+                new("empty", null),
+                RecordHeaders.Text(OutboxOptions.IdHeader, "copied"),
+            ],
+        };
+
+        using var request = new Activity("request").Start();
+        var id = await shop.AddRecordAsync("wide", "k", new Effect { Text = "tea" }, options, Ct);
+        await shop.AddRecordAsync<string?, string?>("wide", null, null, new() { Partition = 3 }, Ct);
+        await shop.SaveChangesAsync(Ct);
+
+        var records = await scene.ReadRecordsAsync("wide", count: 2);
+        Assert.Equal((3, options.Timestamp), (records[0].Partition, records[0].Timestamp));
+        Assert.Contains("tea", records[0].Value, StringComparison.Ordinal);
+        Assert.Equal(
+            ["größe=1", "empty=", $"traceparent={request.Id}", $"{OutboxOptions.IdHeader}={id}"],
+            records[0].Headers.Select(static each => $"{each.Key}={each.GetText()}")
+        );
+        Assert.Equal((null, true), (records[1].Key, records[1].IsTombstone));
+    }
+
+    [Fact]
+    public async Task A_save_that_the_execution_strategy_repeats_publishes_its_record_once()
+    {
+        await using var scene = await Scene.StartAsync();
+        var failure = new FailingInsert();
+        var host = await scene.StartInstanceAsync(database: o => o.AddInterceptors(failure));
+
+        await Scene.SaveAsync(host, "orders", "k:1", "k:2");
+
+        Assert.True(failure.HasFailed);
+        Assert.Equal(["k:1", "k:2"], await scene.ReadAsync("orders"));
+    }
+
+    [Fact]
+    public async Task A_transaction_that_commits_late_is_not_passed_over()
+    {
+        Assert.SkipUnless(Scene.HasPostgres, "SQLite has one writer at a time; needs RAFTLOG_POSTGRES");
+        await using var scene = await Scene.StartAsync();
+        var host = await scene.StartInstanceAsync();
+        await using var scope = host.Services.CreateAsyncScope();
+        var shop = scope.ServiceProvider.GetRequiredService<Shop>();
+
+        await shop
+            .Database.CreateExecutionStrategy()
+            .ExecuteAsync(async () =>
+            {
+                using var ambient = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
+                await shop.AddRecordAsync("orders", "slow", "1", ct: Ct);
+                await shop.SaveChangesAsync(Ct);
+                using (new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled))
+                {
+                    await Scene.SaveAsync(host, "orders", "fast:1");
+                    Assert.Equal(["fast:1"], await scene.ReadAsync("orders"));
+                }
+
+                ambient.Complete();
+            });
+
+        Assert.Equal(["fast:1", "slow:1"], await scene.ReadAsync("orders"));
+    }
+
+    [Fact]
+    public async Task The_age_of_the_oldest_record_is_reported_without_a_relay()
+    {
+        await using var scene = await Scene.StartAsync();
+        var host = await scene.StartInstanceAsync(static o => o.RunsRelay = false);
+        await Scene.UntilHealthAsync(host, "raftlog-outbox-Shop", HealthStatus.Healthy, "empty");
+        await Scene.SaveAsync(host, "orders", "k:1");
+
+        await scene.ExecuteAsync("""UPDATE "RaftLogOutbox" SET "CreatedAtMs" = "CreatedAtMs" - 3600000""");
+
+        await Scene.UntilHealthAsync(host, "raftlog-outbox-Shop", HealthStatus.Degraded, "added 36");
+        List<double> ages = [];
+        using var listener = new MeterListener
+        {
+            InstrumentPublished = static (instrument, each) => each.EnableMeasurementEvents(instrument),
+        };
+        listener.SetMeasurementEventCallback<double>(
+            (instrument, value, _, _) =>
+            {
+                if (instrument.Name == "raftlog.client.outbox.oldest_record.age")
+                    ages.Add(value);
+            }
+        );
+        listener.Start();
+        listener.RecordObservableInstruments();
+        Assert.Contains(ages, static age => age >= 3600);
+    }
+
+    [Fact]
+    public async Task A_record_that_could_never_be_sent_is_not_added()
+    {
+        await using var scene = await Scene.StartAsync();
+        var host = await scene.StartInstanceAsync(add: static b =>
+            b.AddProducer<int, string>(static o => o.CustomPartitioner = static (_, _, _, _) => 0)
+        );
+        await using var scope = host.Services.CreateAsyncScope();
+        var shop = scope.ServiceProvider.GetRequiredService<Shop>();
+        await using var foreign = scene.OpenShop();
+
+        await Assert.ThrowsAsync<ArgumentException>("topic", () => shop.AddRecordAsync("my orders", "k", "v", ct: Ct));
+        await Assert.ThrowsAsync<ArgumentException>("options", () => shop.AddRecordAsync("orders", 1, "v", ct: Ct));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => foreign.AddRecordAsync("orders", "k", "v", ct: Ct));
+
+        Assert.False(shop.ChangeTracker.HasChanges());
+    }
+
+    [Fact]
+    public async Task A_model_without_the_tables_fails_the_startup()
+    {
+        var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
+        builder
+            .Services.AddDbContextFactory<Bare>(static o => o.UseSqlite("Data Source=:memory:"))
+            .AddRaftLog()
+            .AddOutbox<Bare>();
+        await using var host = (IAsyncDisposable)builder.Build();
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => ((IHost)host).StartAsync(Ct));
+
+        Assert.StartsWith(
+            "AddOutbox<Bare>: The model lacks the table RaftLogOutbox. Call modelBuilder.AddOutboxTables()",
+            failure.Message,
+            StringComparison.Ordinal
+        );
+    }
+
+    internal sealed class Bare(DbContextOptions<Bare> options) : DbContext(options);
+
+    private sealed class NeedsUser : SaveChangesInterceptor
+    {
+        public override ValueTask<InterceptionResult<int>> SavingChangesAsync(
+            DbContextEventData eventData,
+            InterceptionResult<int> result,
+            CancellationToken cancellationToken = default
+        ) => throw new InvalidOperationException("There is no request.");
+    }
+
+    /// <summary>Fails the first insertion into the outbox, after the database has executed it.</summary>
+    private sealed class FailingInsert : DbCommandInterceptor
+    {
+        internal bool HasFailed { get; private set; }
+
+        public override async ValueTask<DbDataReader> ReaderExecutedAsync(
+            DbCommand command,
+            CommandExecutedEventData eventData,
+            DbDataReader result,
+            CancellationToken cancellationToken = default
+        )
+        {
+            if (HasFailed || !command.CommandText.StartsWith("INSERT INTO \"RaftLogOutbox\"", StringComparison.Ordinal))
+                return result;
+            HasFailed = true;
+            await result.DisposeAsync();
+            throw new TimeoutException();
+        }
+    }
+}
