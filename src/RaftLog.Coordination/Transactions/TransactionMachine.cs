@@ -115,6 +115,23 @@ public sealed class TransactionMachine
     }
 
     /// <summary>
+    /// Follows the coordinator's partition to a branch that starts during this term, as the branch of a rollback can.
+    /// Transactions whose markers are already being written keep their outcome.
+    /// </summary>
+    public TransactionDecision DecideBranch(Guid branch, in DecisionTime now)
+    {
+        _decision.Begin();
+        Branch = branch;
+        foreach (var (id, stored) in _open.ToList())
+        {
+            if (stored.CoordinatorBranch != Branch && !stored.IsCompleting)
+                Abort(id, stored, TransactionEndCause.Branched, now);
+        }
+
+        return _decision;
+    }
+
+    /// <summary>
     /// Handles a request. If the previous transaction must complete first, the response comes in a later decision.
     /// </summary>
     public TransactionDecision Decide(IRequestHandle handle, TransactionRequest request, in DecisionTime now)

@@ -41,8 +41,13 @@ internal sealed class HostedTransactions(
     {
         var id = shard.Partition.Id;
         (Machine.Metadata, Machine.Settings) = (image, services.Cluster.Configs.BrokerSettings(image).Transactions);
-        if (image.TryGetTopic(id.TopicId, out var topic) && topic.Branches.TryGetValue(id.Partition, out var branch))
+        if (!image.TryGetTopic(id.TopicId, out var topic) || !topic.Branches.TryGetValue(id.Partition, out var branch))
+            return;
+        var now = services.Now;
+        if (shard.State != ShardState.Active)
             Machine.Branch = branch.Id;
+        else if (Machine.Branch != branch.Id)
+            Apply(Machine.DecideBranch(branch.Id, now), now);
     }
 
     internal override void BeginLeading(in DecisionTime now) => Apply(Machine.BeginLeading(shard.Term, now), now);

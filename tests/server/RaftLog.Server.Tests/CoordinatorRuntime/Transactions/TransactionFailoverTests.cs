@@ -1,5 +1,6 @@
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -60,6 +61,21 @@ public sealed class TransactionFailoverTests
 
         Assert.True(rejected.ErrorCode.IsRetriable());
         Assert.Equal("(1)", await cluster.SettledAsync("beside"));
+    }
+
+    [Fact]
+    public async Task A_rollback_that_is_recorded_after_the_coordinator_has_loaded_aborts_the_open_transaction()
+    {
+        await using var cluster = await TransactionCluster.StartAsync(1);
+        var producer = await RawProducer.StartAsync(cluster, isV2: true);
+        await cluster.CreateAsync("orders", 1);
+        await producer.SendAsync("orders", "1");
+
+        await cluster.Nodes.DecideAsync(static machine =>
+            BackupDecisions.RecordRollback(machine.Image, Guid.AllBitsSet, nowMs: 0)
+        );
+
+        Assert.Equal("(1)", await cluster.SettledAsync("orders"));
     }
 
     [Fact]
