@@ -10,8 +10,7 @@ namespace RaftLog.Client.Tests.Consuming;
 /// Runs alone: a metrics listener makes all consumers in the process look up offsets, and those requests would hit
 /// other tests' faults.
 /// </summary>
-[CollectionDefinition(nameof(ConsumerTelemetryTests), DisableParallelization = true)]
-[Collection(nameof(ConsumerTelemetryTests))]
+[Collection(nameof(Alone))]
 public class ConsumerTelemetryTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

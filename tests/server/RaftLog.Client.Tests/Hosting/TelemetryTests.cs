@@ -262,9 +262,6 @@ public sealed class TelemetryTests
         }
     }
 
-    [CollectionDefinition(nameof(Alone), DisableParallelization = true)]
-    public sealed class Alone;
-
     private sealed class ClockAhead : TimeProvider
     {
         internal TimeSpan Ahead { get; set; }

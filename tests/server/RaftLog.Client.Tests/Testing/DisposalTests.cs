@@ -5,8 +5,7 @@ using RaftLog.Testing;
 namespace RaftLog.Client.Tests.Testing;
 
 /// <summary>Runs alone, because other tests also start brokers.</summary>
-[CollectionDefinition(nameof(DisposalTests), DisableParallelization = true)]
-[Collection(nameof(DisposalTests))]
+[Collection(nameof(Alone))]
 public sealed class DisposalTests
 {
     [Fact]
