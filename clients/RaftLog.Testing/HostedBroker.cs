@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Microsoft.Extensions.Logging;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Net;
 using RaftLog.Protocol;
@@ -21,8 +20,6 @@ internal sealed class HostedBroker : IAsyncDisposable
 
     /// <summary>An in-memory disk does not block, so few threads are enough.</summary>
     private const int DiskThreads = 2;
-
-    private const int ReplicasMax = 3;
 
     /// <summary>
     /// The heartbeat interval between brokers. It is short because the in-process network is reliable, but with
@@ -74,7 +71,7 @@ internal sealed class HostedBroker : IAsyncDisposable
             }
             : Sessions;
         _loggers = options.LoggerFactory;
-        _memory = options.DataDirectory is null ? new MemoryDisk(canLosePower: true) : null;
+        _memory = options.DataDirectory is null && node?.Disk is null ? new MemoryDisk(canLosePower: true) : null;
         _options = new BrokerOptions
         {
             Node = { DataDir = options.DataDirectory ?? InMemoryPath },
@@ -138,11 +135,11 @@ internal sealed class HostedBroker : IAsyncDisposable
         _reservedPorts.ForEach(static port => port.Dispose());
     }
 
-    internal async Task StopAsync()
+    internal async Task StopAsync(TimeSpan? drain = null)
     {
         if (_server is not { } server)
             return;
-        await server.StopAsync(DrainTimeout).ConfigureAwait(false);
+        await server.StopAsync(drain ?? DrainTimeout).ConfigureAwait(false);
         MarkStopped();
     }
 
@@ -208,15 +205,11 @@ internal sealed class HostedBroker : IAsyncDisposable
     /// </summary>
     private void Join(ClusterNodeSettings node, string? dataDirectory)
     {
-        var replicas = Math.Min(node.Nodes, ReplicasMax).ToString(CultureInfo.InvariantCulture);
         _options.Node.Id = node.NodeId;
         if (dataDirectory is not null)
             _options.Node.DataDir = Path.Combine(dataDirectory, $"node-{node.NodeId}");
-        _options.TopicDefaults.TryAdd(BrokerConfigs.DefaultReplicationFactor, replicas);
-        _options.Groups.TryAdd(BrokerConfigs.OffsetsTopicReplicationFactor, replicas);
-        _options.Groups.TryAdd(BrokerConfigs.GroupInitialRebalanceDelayMs, "0");
-        _options.Transactions.TryAdd(BrokerConfigs.TransactionStateLogReplicationFactor, replicas);
-        if (node.Nodes == 1)
+        node.ApplyDefaults?.Invoke(_options);
+        if (node.Seeds == 0)
             return;
         (_options.Cluster.Heartbeat, _options.Cluster.ElectionTimeout) = (Heartbeat, ElectionTimeout);
         _options.Cluster.PreferredLeaderDelay = TimeSpan.Zero;
@@ -224,7 +217,7 @@ internal sealed class HostedBroker : IAsyncDisposable
         _options.Cluster.Seeds =
         [
             .. Enumerable
-                .Range(1, node.Nodes)
+                .Range(1, node.Seeds)
                 .Select(static id => new SeedOptions { Id = id, Address = $"127.0.0.1:{id}" }),
         ];
     }
@@ -270,13 +263,14 @@ internal sealed class HostedBroker : IAsyncDisposable
         new()
         {
             LoggerFactory = _loggers,
-            Calendar = Time,
+            Time = _node?.Clock,
+            Calendar = _node?.Clock ?? Time,
             ObjectStore = _objectStore?.Store,
-            OpenDisk = location => new FaultyDisk((IDisk?)_memory ?? new PosixDisk(location), Faults.Disk),
+            OpenDisk = location => new FaultyDisk(_memory ?? _node?.Disk ?? new PosixDisk(location), Faults.Disk),
             RequestFaults = Faults.Requests,
             BootId = _memory is null ? null : string.Create(CultureInfo.InvariantCulture, $"boot-{_boots}"),
-            DiskThreads = _memory is null ? null : DiskThreads,
-            OpenPeerNetwork = _node is { } node ? self => node.Network.Open(self) : null,
+            DiskThreads = (_memory ?? _node?.Disk) is MemoryDisk ? DiskThreads : null,
+            OpenPeerNetwork = _node?.OpenNetwork,
             Sessions = _node is null ? null : _sessions,
             FormatLevelMax = _formatLevelMax,
         };

@@ -1,10 +1,13 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Runtime.CompilerServices;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Server;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.Configuration;
 
 namespace RaftLog.Testing;
 
@@ -18,6 +21,8 @@ namespace RaftLog.Testing;
 /// </remarks>
 public sealed class TestCluster : IAsyncDisposable
 {
+    private const int ReplicasMax = 3;
+
     private static readonly TimeSpan CreationMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 
@@ -29,10 +34,14 @@ public sealed class TestCluster : IAsyncDisposable
         Time = new BrokerTime(CatchUpAsync);
         _brokers = new EmbeddedBroker[nodes];
         for (var i = 0; i < nodes; i++)
-            _brokers[i] = new EmbeddedBroker(
-                new HostedBroker(options, new ClusterNodeSettings(i + 1, nodes, _network, Time)),
-                CreateTopicsAsync
-            );
+        {
+            var node = new ClusterNodeSettings(i + 1, Seeds: nodes == 1 ? 0 : nodes, self => _network.Open(self))
+            {
+                Time = Time,
+                ApplyDefaults = ApplyDefaults,
+            };
+            _brokers[i] = new EmbeddedBroker(new HostedBroker(options, node), CreateTopicsAsync);
+        }
     }
 
     /// <summary>The brokers' addresses for a client's <c>bootstrap.servers</c>.</summary>
@@ -137,6 +146,15 @@ public sealed class TestCluster : IAsyncDisposable
     {
         Heal();
         await Task.WhenAll(_brokers.Select(static b => b.DisposeAsync().AsTask())).ConfigureAwait(false);
+    }
+
+    private void ApplyDefaults(BrokerOptions options)
+    {
+        var replicas = Math.Min(_brokers.Length, ReplicasMax).ToString(CultureInfo.InvariantCulture);
+        options.TopicDefaults.TryAdd(BrokerConfigs.DefaultReplicationFactor, replicas);
+        options.Groups.TryAdd(BrokerConfigs.OffsetsTopicReplicationFactor, replicas);
+        options.Groups.TryAdd(BrokerConfigs.GroupInitialRebalanceDelayMs, "0");
+        options.Transactions.TryAdd(BrokerConfigs.TransactionStateLogReplicationFactor, replicas);
     }
 
     /// <summary>

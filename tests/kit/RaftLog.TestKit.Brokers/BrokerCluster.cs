@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Microsoft.Extensions.Logging;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
@@ -11,19 +10,23 @@ using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.Configuration;
 using RaftLog.Storage.Disks;
+using RaftLog.Testing;
 
 namespace RaftLog.TestKit.Brokers;
 
-/// <summary>Several real brokers in one process, with in-memory disks and a network that can be partitioned.</summary>
+/// <summary>
+/// The brokers of <c>RaftLog.Testing</c>, for tests that start, replace and reconfigure them one at a time. Unlike
+/// <see cref="TestCluster"/>, it keeps the product's defaults, and a broker gets new ports at each start.
+/// </summary>
 internal sealed class BrokerCluster : IAsyncDisposable
 {
     internal static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<int, MemoryDisk> _disks = [];
-    private readonly ConcurrentDictionary<int, BrokerServer> _brokers = [];
-    private readonly List<int> _seeds;
+    private readonly ConcurrentDictionary<int, MemoryDisk> _disks = [];
+    private readonly ConcurrentDictionary<int, HostedBroker> _brokers = [];
+    private readonly int _seeds;
 
-    internal BrokerCluster(int seeds) => _seeds = [.. Enumerable.Range(1, seeds)];
+    internal BrokerCluster(int seeds) => _seeds = seeds;
 
     internal MemoryPeers Network { get; } = new();
 
@@ -46,19 +49,13 @@ internal sealed class BrokerCluster : IAsyncDisposable
     /// </summary>
     internal bool IsSteady { get; init; }
 
-    private SessionOptions Sessions =>
-        new()
-        {
-            Timeout = TimeSpan.FromSeconds(IsSteady ? 60 : 1.5),
-            HeartbeatInterval = TimeSpan.FromMilliseconds(100),
-            DuplicateRegistrationTimeout = TimeSpan.FromSeconds(3),
-        };
+    internal IEnumerable<BrokerServer> Brokers =>
+        _brokers.OrderBy(b => b.Key).Select(b => b.Value.Server).OfType<BrokerServer>();
 
-    internal IEnumerable<BrokerServer> Brokers => _brokers.OrderBy(b => b.Key).Select(b => b.Value);
+    internal BrokerServer this[int id] =>
+        _brokers[id].Server ?? throw new InvalidOperationException($"Broker {id} is down.");
 
-    internal BrokerServer this[int id] => _brokers[id];
-
-    internal MetadataImage Image(int id) => _brokers[id].Member.Metadata.Image;
+    internal MetadataImage Image(int id) => this[id].Member.Metadata.Image;
 
     /// <param name="seeds">The number of seed brokers.</param>
     /// <param name="formatLevelMax">Their highest supported format level, to simulate an earlier release.</param>
@@ -86,70 +83,30 @@ internal sealed class BrokerCluster : IAsyncDisposable
 
     private async Task<BrokerServer> StartAsync(int id, Action<BrokerOptions>? alter, CancellationTokenSource? giveUp)
     {
-        var options = OptionsOf(id);
-        alter?.Invoke(options);
-        var broker = await BrokerServer.StartAsync(
-            options,
-            DependenciesOf(id),
-            giveUp?.Token ?? TestContext.Current.CancellationToken
-        );
+        var broker = Create(id, alter, OwnDisk(id) ?? DiskOf(id), isImpostor: false);
+        await broker.StartAsync(giveUp?.Token ?? TestContext.Current.CancellationToken);
         _brokers[id] = broker;
-        return broker;
+        return this[id];
     }
-
-    private BrokerOptions OptionsOf(int id) =>
-        new()
-        {
-            Node = { Id = id, DataDir = $"/data/node-{id}" },
-            Cluster =
-            {
-                Id = ClusterId,
-                Heartbeat = TimeSpan.FromMilliseconds(50),
-                ElectionTimeout = TimeSpan.FromMilliseconds(IsSteady ? 3000 : 300),
-                PreferredLeaderDelay = TimeSpan.Zero,
-                Listener = { Port = 19000 + id },
-                Seeds = [.. _seeds.Select(s => new SeedOptions { Id = s, Address = $"127.0.0.1:{19000 + s}" })],
-            },
-            Listeners = [new ListenerOptions { Port = 0 }],
-            Admin = { Port = 0 },
-        };
 
     /// <summary>Starts a second broker with a running broker's id and an empty disk.</summary>
     internal async Task StartImpostorAsync(int id)
     {
-        var options = OptionsOf(id);
-        var dependencies = DependenciesOf(id);
-        await using var broker = await BrokerServer.StartAsync(
-            options,
-            new BrokerDependencies
-            {
-                LoggerFactory = dependencies.LoggerFactory,
-                OpenDisk = static _ => new MemoryDisk(),
-                OpenPeerNetwork = self => Network.Open(self, isImpostor: true),
-                Sessions = dependencies.Sessions,
-            }
-        );
+        await using var broker = Create(id, alter: null, new MemoryDisk(), isImpostor: true);
+        await broker.StartAsync(CancellationToken.None);
     }
 
     /// <summary>Simulates kill -9: notifies no peers, and writes no clean shutdown marker.</summary>
-    internal async Task KillAsync(int id)
-    {
-        if (_brokers.TryRemove(id, out var broker))
-            await broker.CrashAsync();
-    }
+    internal Task KillAsync(int id) => RemoveAsync(id, static broker => broker.CrashAsync());
 
-    internal async Task StopAsync(int id)
-    {
-        if (_brokers.TryRemove(id, out var broker))
-            await broker.StopAsync(TimeSpan.FromSeconds(4));
-    }
+    internal Task StopAsync(int id) => RemoveAsync(id, static broker => broker.StopAsync(TimeSpan.FromSeconds(4)));
 
     /// <summary>Replaces a broker's disk with an empty one.</summary>
-    internal void Wipe(int id) => _disks.Remove(id);
+    internal void Wipe(int id) => _disks.TryRemove(id, out _);
 
     internal void Wipe(int id, MemoryDisk with) => _disks[id] = with;
 
-    internal MemoryDisk DiskOf(int id) => _disks[id];
+    internal MemoryDisk DiskOf(int id) => _disks.GetOrAdd(id, static _ => new MemoryDisk());
 
     /// <summary>Waits until all brokers agree on the controller, and returns its id.</summary>
     internal async Task<int> ControllerAsync()
@@ -233,74 +190,43 @@ internal sealed class BrokerCluster : IAsyncDisposable
             await KillAsync(id);
     }
 
-    private BrokerDependencies DependenciesOf(int id) =>
-        new()
-        {
-            LoggerFactory = Log,
-            Time = new ShiftedTime(ClockAhead(id)),
-            OpenDisk = _ =>
+    private async Task RemoveAsync(int id, Func<HostedBroker, Task> end)
+    {
+        if (!_brokers.TryRemove(id, out var broker))
+            return;
+        await end(broker);
+        await broker.DisposeAsync();
+    }
+
+    private HostedBroker Create(int id, Action<BrokerOptions>? alter, IDisk disk, bool isImpostor) =>
+        new(
+            new EmbeddedBrokerOptions
             {
-                if (OwnDisk(id) is { } own)
-                    return own;
-                lock (_disks)
+                LoggerFactory = Log,
+                FormatLevelMax = FormatLevelMax,
+                SessionTimeout = TimeSpan.FromSeconds(IsSteady ? 60 : 1.5),
+                Alter = options =>
                 {
-                    if (!_disks.TryGetValue(id, out var disk))
-                        _disks.Add(id, disk = new MemoryDisk());
-                    return disk;
-                }
+                    options.Node.DataDir = $"/data/node-{id}";
+                    options.Cluster.Id = ClusterId;
+                    options.SchemaRegistry.Port = null;
+                    if (IsSteady)
+                        options.Cluster.ElectionTimeout = TimeSpan.FromSeconds(3);
+                    alter?.Invoke(options);
+                },
             },
-            OpenPeerNetwork = self => Network.Open(self),
-            Sessions = Sessions,
-            FormatLevelMax = FormatLevelMax,
-        };
+            new ClusterNodeSettings(id, _seeds, self => Network.Open(self, isImpostor))
+            {
+                Disk = disk,
+                Clock = new ShiftedTime(ClockAhead(id)),
+            }
+        );
 }
 
 /// <summary>The system time provider with a skewed wall clock.</summary>
 internal sealed class ShiftedTime(TimeSpan ahead) : TimeProvider
 {
     public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + ahead;
-}
-
-/// <summary>Records the brokers' log lines. Logged errors do not fail a test.</summary>
-internal sealed class RecordedLog : ILoggerFactory
-{
-    private readonly ConcurrentQueue<(LogLevel Level, string Text)> _lines = new();
-
-    internal IEnumerable<string> Lines => _lines.Select(l => l.Text);
-
-    internal bool HasMessage(string text) => Lines.Any(l => l.Contains(text, StringComparison.Ordinal));
-
-    public ILogger CreateLogger(string categoryName) => new Logger(this, categoryName);
-
-    public void AddProvider(ILoggerProvider provider)
-    {
-        // Other providers are ignored: this class records all lines.
-    }
-
-    public void Dispose()
-    {
-        // Nothing to dispose.
-    }
-
-    private sealed class Logger(RecordedLog log, string category) : ILogger
-    {
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
-
-        public void Log<TState>(
-            LogLevel logLevel,
-            EventId eventId,
-            TState state,
-            Exception? exception,
-            Func<TState, Exception?, string> formatter
-        )
-        {
-            if (IsEnabled(logLevel))
-                log._lines.Enqueue((logLevel, $"{category}: {formatter(state, exception)} {exception}"));
-        }
-    }
 }
 
 /// <summary>Convenience overloads for tests.</summary>

@@ -11,10 +11,7 @@ internal static partial class ReadmeCode
     internal static void AssertRuns(string readme, string test)
     {
         var run = WithoutLayout(Repository.Read(test));
-        var shown = Code()
-            .Matches(Repository.Read(readme))
-            .Select(static m => m.Groups[1].Value)
-            .ToList();
+        var shown = Code().Matches(Repository.Read(readme)).Select(static m => m.Groups[1].Value).ToList();
 
         Assert.NotEmpty(shown);
         Assert.All(shown, code => Assert.Contains(WithoutLayout(code), run, StringComparison.Ordinal));

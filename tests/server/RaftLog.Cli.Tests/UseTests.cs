@@ -112,8 +112,7 @@ public class UseTests(LiveCluster live)
     [Fact]
     public async Task A_password_comes_from_a_file_as_it_was_saved_or_from_the_terminal()
     {
-        var shell = live.Administrator();
-        shell.Variables["RAFTLOG_SASL_PASSWORD"] = "not-the-password";
+        var shell = live.ShellOf(LiveCluster.User, "not-the-password");
         shell.Write("secret.txt", LiveCluster.Password + "\r\n", System.Text.Encoding.Unicode);
 
         var rejected = (await shell.RunAsync("topic list -v")).Fails(
@@ -137,8 +136,7 @@ public class UseTests(LiveCluster live)
     public async Task A_wrong_password_is_reported_even_if_one_broker_is_down()
     {
         using var down = HeldPort.Refusing();
-        var shell = live.Administrator();
-        shell.Variables["RAFTLOG_SASL_PASSWORD"] = "not-the-password";
+        var shell = live.ShellOf(LiveCluster.User, "not-the-password");
         shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] =
             $"{down.EndPoint},{shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"]}";
 

@@ -21,7 +21,7 @@ internal sealed partial class CliScenario(LiveCluster live)
     internal LiveCluster Live => live;
 
     /// <summary>The administrator's shell.</summary>
-    internal Shell Shell { get; } = live.Administrator();
+    internal Shell Shell { get; } = live.PlainAdministrator();
 
     internal string Orders => Own("orders");
 

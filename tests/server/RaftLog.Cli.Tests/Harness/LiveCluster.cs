@@ -5,6 +5,7 @@ using RaftLog.Cli.Tests;
 using RaftLog.Configs;
 using RaftLog.Server.Configuration;
 using RaftLog.Testing;
+using RaftLog.TestKit.Brokers;
 
 [assembly: AssemblyFixture(typeof(LiveCluster))]
 
@@ -159,10 +160,22 @@ public sealed class LiveCluster : IAsyncLifetime
     }
 
     /// <summary>A shell for a user authorized for all operations.</summary>
-    internal Shell Administrator()
+    internal Shell Administrator() => ShellOf(User, Password);
+
+    /// <summary>The administrator's shell with PLAIN. With SCRAM, each command derives the same key again.</summary>
+    internal Shell PlainAdministrator()
+    {
+        var shell = Administrator();
+        shell.Variables["RAFTLOG_SASL_MECHANISM"] = "PLAIN";
+        shell.Variables["RAFTLOG_ALLOW_UNENCRYPTED_SECRETS"] = "true";
+        return shell;
+    }
+
+    /// <summary>A shell with these credentials, and the CLI's defaults for authentication.</summary>
+    internal Shell ShellOf(string user, string password)
     {
         var shell = ShellAt(LoginServers, AdminUrl);
-        (shell.Variables["RAFTLOG_SASL_USER"], shell.Variables["RAFTLOG_SASL_PASSWORD"]) = (User, Password);
+        (shell.Variables["RAFTLOG_SASL_USER"], shell.Variables["RAFTLOG_SASL_PASSWORD"]) = (user, password);
         return shell;
     }
 
@@ -180,6 +193,7 @@ public sealed class LiveCluster : IAsyncLifetime
 
     private void Alter(BrokerOptions options, string tokenFile)
     {
+        options.UseSmallInternalTopics();
         if (_isSteady)
             (options.Cluster.Heartbeat, options.Cluster.ElectionTimeout) = (
                 TimeSpan.FromMilliseconds(300),

@@ -17,9 +17,9 @@ internal sealed class MirrorPair(LiveCluster source, LiveCluster target) : IAsyn
 
     internal LiveCluster Target => target;
 
-    internal Shell AtSource { get; } = source.Administrator();
+    internal Shell AtSource { get; } = source.PlainAdministrator();
 
-    internal Shell AtTarget { get; } = target.Administrator();
+    internal Shell AtTarget { get; } = target.PlainAdministrator();
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -69,7 +69,7 @@ internal sealed class MirrorPair(LiveCluster source, LiveCluster target) : IAsyn
             HasMirrorSource = true,
             Prepare = async scene =>
             {
-                var source = scene.Live.MirrorSource!.Administrator();
+                var source = scene.Live.MirrorSource!.PlainAdministrator();
                 await source.DoAsync(scene.Own("topic create payments"));
                 await source.DoAsync(scene.Own("produce payments"), "paid\n");
                 await source.DoAsync(scene.Own("consume payments -g billing -n 1"));

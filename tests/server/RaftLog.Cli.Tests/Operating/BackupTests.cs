@@ -100,7 +100,7 @@ public class BackupTests(LiveCluster shared)
 
     [Fact]
     public async Task A_broker_without_a_store_names_the_missing_key() =>
-        (await shared.Administrator().RunAsync("cluster backup")).Fails(ExitCode.Conflict, "tiering.url");
+        (await shared.PlainAdministrator().RunAsync("cluster backup")).Fails(ExitCode.Conflict, "tiering.url");
 
     private static async Task RestoreAsync(int brokers)
     {
@@ -124,7 +124,7 @@ public class BackupTests(LiveCluster shared)
         }
 
         await using var target = await LiveCluster.StartAsync(brokers, isSteady: true, store);
-        var shell = target.Administrator();
+        var shell = target.PlainAdministrator();
         async Task<string> OutputOf(string line) => (await shell.DoAsync(lost.Own(line))).Out;
         await shell.DoAsync("topic create early");
         (await shell.RunAsync("cluster restore")).Fails(ExitCode.Conflict, "already has topic 'early'");

@@ -21,7 +21,7 @@ public class ClusterRestoreTests
         });
         store.Store.Objects.TryRemove(KeysWith(store, "middle").Single(), out _);
         await using var live = await LiveCluster.StartAsync(1, store: store);
-        var shell = live.Administrator();
+        var shell = live.PlainAdministrator();
 
         (await shell.RunAsync("cluster restore --dry-run")).Fails(ExitCode.Failed, "1 object is missing");
         (await shell.RunAsync("cluster restore")).Fails(ExitCode.Conflict, $"--accept {lost.Orders}-0");
@@ -44,7 +44,7 @@ public class ClusterRestoreTests
         });
         store.Store.Objects.TryRemove(KeysWith(store, "not replicated").Single(), out _);
         await using var live = await LiveCluster.StartAsync(1, store: store);
-        var shell = live.Administrator();
+        var shell = live.PlainAdministrator();
 
         var restored = await shell.DoAsync("cluster restore");
 
@@ -59,7 +59,7 @@ public class ClusterRestoreTests
         var (store, lost) = await LoseAsync();
         store.Store.Objects[KeysWith(store, "order 0").Single()][70] ^= 1;
         await using var live = await LiveCluster.StartAsync(1, store: store);
-        var shell = live.Administrator();
+        var shell = live.PlainAdministrator();
 
         (await shell.RunAsync("cluster restore")).Fails(ExitCode.Failed, "1 object is corrupt", "skip-lost");
         await shell.DoAsync(lost.Own("cluster restore --accept orders"));
@@ -73,12 +73,12 @@ public class ClusterRestoreTests
     {
         var (store, lost) = await LoseAsync();
         await using var live = await LiveCluster.StartAsync(1, store: store);
-        await live.Administrator().DoAsync($"topic create {lost.Orders}");
+        await live.PlainAdministrator().DoAsync($"topic create {lost.Orders}");
         await live.Cluster[1].StopAsync();
         live.Options[0].Security.Audit.Topic = lost.Orders;
         await live.Cluster[1].StartAgainAsync(Ct);
 
-        var outcome = await live.Administrator().DoAsync("cluster restore");
+        var outcome = await live.PlainAdministrator().DoAsync("cluster restore");
 
         Assert.Contains($"ACLs that name {lost.Orders} do not protect", outcome.Error, StringComparison.Ordinal);
     }
@@ -94,7 +94,7 @@ public class ClusterRestoreTests
         store.Store.Objects.TryRemove(manifests.Max(StringComparer.Ordinal)!, out _);
         await using var live = await LiveCluster.StartAsync(1, store: store);
 
-        (await live.Administrator().RunAsync("cluster restore")).Fails(ExitCode.Conflict, "manifest");
+        (await live.PlainAdministrator().RunAsync("cluster restore")).Fails(ExitCode.Conflict, "manifest");
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public class ClusterRestoreTests
         var (store, lost) = await LoseAsync();
         var source = store.Store.Objects.Keys.First().Split('/')[0];
         await using var live = await LiveCluster.StartAsync(1, store: store);
-        var shell = live.Administrator();
+        var shell = live.PlainAdministrator();
         await shell.DoAsync("cluster restore");
         Assert.Single(await NeededByAsync());
 
@@ -130,7 +130,7 @@ public class ClusterRestoreTests
         var scene = await BackedUpAsync(production);
         var before = await IdAsync();
         await using (var scratch = await LiveCluster.StartAsync(1, store: store))
-            await scratch.Administrator().DoAsync("cluster restore --take-over --yes");
+            await scratch.PlainAdministrator().DoAsync("cluster restore --take-over --yes");
 
         Assert.NotEqual(before, await IdAsync());
         (await scene.RunAsync("topic restore payments")).Fails(ExitCode.NotFound, $"--from {before}");
@@ -147,11 +147,11 @@ public class ClusterRestoreTests
         var (store, _) = await LoseAsync();
         var objects = store.Store.Objects.Keys.Where(static key => Path.GetExtension(key) == ".log").ToList();
         await using (var owner = await LiveCluster.StartAsync(1, store: store))
-            await owner.Administrator().DoAsync("cluster restore --take-over --yes");
+            await owner.PlainAdministrator().DoAsync("cluster restore --take-over --yes");
         await using var live = await LiveCluster.StartAsync(1, store: store);
         var plans = store.Store.Objects.Keys.Count(IsPlan);
 
-        var restore = live.Administrator().RunAsync($"cluster restore --from={objects[0].Split('/')[^5]}");
+        var restore = live.PlainAdministrator().RunAsync($"cluster restore --from={objects[0].Split('/')[^5]}");
         await Waiting.UntilAsync(() => store.Store.Objects.Keys.Count(IsPlan) > plans);
         objects.ForEach(key => store.Store.Objects.TryRemove(key, out _));
 
@@ -183,7 +183,7 @@ public class ClusterRestoreTests
         });
         await using var live = await LiveCluster.StartAsync(1, store: store);
 
-        await live.Administrator().DoAsync("cluster restore --accept *");
+        await live.PlainAdministrator().DoAsync("cluster restore --accept *");
 
         Assert.Equal(1, (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct))[new(lost.Orders, 0)]);
     }
@@ -241,8 +241,8 @@ public class ClusterRestoreTests
         });
         await using var live = await LiveCluster.StartAsync(1, store: store);
 
-        var outcome = await live.Administrator().DoAsync($"cluster restore {option}");
-        await live.Administrator().DoAsync("cluster restore");
+        var outcome = await live.PlainAdministrator().DoAsync($"cluster restore {option}");
+        await live.PlainAdministrator().DoAsync("cluster restore");
 
         Assert.Equal(expected, (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct))[new(lost.Orders, 0)]);
         Assert.Contains(report, outcome.Out + outcome.Error, StringComparison.Ordinal);
@@ -258,7 +258,7 @@ public class ClusterRestoreTests
         });
         await using var live = await LiveCluster.StartAsync(1, store: store);
 
-        await live.Administrator().DoAsync("cluster restore");
+        await live.PlainAdministrator().DoAsync("cluster restore");
 
         Assert.Equal([(1, "kept"), (2, ""), (1, "")], await ListCommitsAsync(live, lost));
     }
@@ -274,7 +274,7 @@ public class ClusterRestoreTests
         });
         await using var live = await LiveCluster.StartAsync(1, store: store);
 
-        var outcome = await live.Administrator().DoAsync("cluster restore");
+        var outcome = await live.PlainAdministrator().DoAsync("cluster restore");
 
         Assert.Equal([2, 2, 2], (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct)).Values);
         Assert.Contains("they were trimmed", outcome.Out + outcome.Error, StringComparison.Ordinal);
@@ -293,7 +293,7 @@ public class ClusterRestoreTests
         });
         await using var live = await LiveCluster.StartAsync(1, store: store);
 
-        var outcome = await live.Administrator().DoAsync("cluster restore");
+        var outcome = await live.PlainAdministrator().DoAsync("cluster restore");
 
         Assert.Equal([0, 0, 0], (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct)).Values);
         Assert.Contains("created again", outcome.Out + outcome.Error, StringComparison.Ordinal);
@@ -305,7 +305,7 @@ public class ClusterRestoreTests
         var (store, lost) = await LoseAsync();
         var source = store.Store.Objects.Keys.First().Split('/')[0];
         await using var live = await LiveCluster.StartAsync(1, store: store);
-        var shell = live.Administrator();
+        var shell = live.PlainAdministrator();
 
         var cluster = await shell.DoAsync(lost.Own("cluster restore --exclude orders"));
         await shell.UntilAsync(lost.Own("group describe billing"), outcome =>
@@ -328,7 +328,7 @@ public class ClusterRestoreTests
         });
         await using var live = await LiveCluster.StartAsync(1, store: store);
 
-        var outcome = await live.Administrator().DoAsync("cluster restore --dry-run");
+        var outcome = await live.PlainAdministrator().DoAsync("cluster restore --dry-run");
 
         Assert.Contains(lost.Own("are not in the backup: orders"), outcome.Error, StringComparison.Ordinal);
     }
@@ -364,7 +364,7 @@ public class ClusterRestoreTests
         });
         await using var live = await LiveCluster.StartAsync(1, store: store);
 
-        await live.Administrator().DoAsync("cluster restore");
+        await live.PlainAdministrator().DoAsync("cluster restore");
 
         await TakeAsync(live, lost, static job => job.AcceptAsync());
     }
@@ -386,9 +386,9 @@ public class ClusterRestoreTests
             await (uploads ? BackupTests.BackUpAsync(scene) : UploadAsync(scene, "__consumer_offsets"));
         });
         await using var live = await LiveCluster.StartAsync(1, store: store);
-        await live.Administrator().DoAsync("cluster restore");
+        await live.PlainAdministrator().DoAsync("cluster restore");
 
-        var outcome = await live.Administrator().DoAsync(lost.Own("queue redrive mailers --yes"));
+        var outcome = await live.PlainAdministrator().DoAsync(lost.Own("queue redrive mailers --yes"));
 
         Assert.Contains($"{unsent} dead letters", outcome.Out, StringComparison.Ordinal);
     }

@@ -124,7 +124,7 @@ public class Level8RestoreTests
         );
         await using var live = await StartAsync(store);
 
-        var outcome = await live.Administrator().DoAsync("cluster restore --dry-run");
+        var outcome = await live.PlainAdministrator().DoAsync("cluster restore --dry-run");
 
         Assert.Equal(!isCurrent, outcome.Error.Contains(lost.Own("billing in orders"), StringComparison.Ordinal));
     }
@@ -144,7 +144,7 @@ public class Level8RestoreTests
         );
         await using var live = await StartAsync(store);
 
-        var outcome = await live.Administrator().DoAsync("cluster restore");
+        var outcome = await live.PlainAdministrator().DoAsync("cluster restore");
 
         Assert.Equal([0, 0, 0], (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct)).Values);
         Assert.Contains("created again", outcome.Out + outcome.Error, StringComparison.Ordinal);

@@ -79,12 +79,7 @@ internal static class OperatorScenario
     internal static async Task<Shell> AliceAsync(CliScenario scene, string password = "open sesame")
     {
         await scene.DoAsync("user add alice", password + "\n");
-        var shell = scene.Live.Administrator();
-        (shell.Variables["RAFTLOG_SASL_USER"], shell.Variables["RAFTLOG_SASL_PASSWORD"]) = (
-            scene.Own("alice"),
-            password
-        );
-        return shell;
+        return scene.Live.ShellOf(scene.Own("alice"), password);
     }
 
     /// <summary>Prepares an example by a command.</summary>

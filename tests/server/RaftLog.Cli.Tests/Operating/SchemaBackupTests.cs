@@ -33,7 +33,7 @@ public class SchemaBackupTests
 
         await using var target = await StartAsync();
         await RegisterAsync(target, "long");
-        var (shell, option) = (target.Administrator(), $" --exclude {TopicNames.Schemas}");
+        var (shell, option) = (target.PlainAdministrator(), $" --exclude {TopicNames.Schemas}");
 
         if (hasSchemas)
             (await shell.RunAsync("cluster restore")).Fails(ExitCode.Conflict, option);
@@ -52,9 +52,9 @@ public class SchemaBackupTests
         }
 
         await using var primary = await StartAsync();
-        await primary.Administrator().DoAsync("cluster restore");
+        await primary.PlainAdministrator().DoAsync("cluster restore");
         await using var standby = await LiveCluster.StartAsync(1);
-        var shell = standby.Administrator();
+        var shell = standby.PlainAdministrator();
         shell.Write("password", LiveCluster.Password);
 
         await shell.DoAsync(
@@ -66,7 +66,7 @@ public class SchemaBackupTests
 
     private static async Task<int> RegisterAsync(LiveCluster live, string type)
     {
-        var shell = live.Administrator();
+        var shell = live.PlainAdministrator();
         shell.Write("schema.avsc", $"\"{type}\"");
         return (await shell.DoAsync($"schema register {type} schema.avsc -o json")).Item.GetProperty("id").GetInt32();
     }

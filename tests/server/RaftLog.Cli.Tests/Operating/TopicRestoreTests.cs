@@ -299,7 +299,7 @@ public class TopicRestoreTests
         var (store, lost) = await LoseAsync(static scene => scene.DoAsync("topic restore orders --replace --yes"));
         await using var live = await LiveCluster.StartAsync(1, store: store);
 
-        await live.Administrator().DoAsync("cluster restore");
+        await live.PlainAdministrator().DoAsync("cluster restore");
 
         Assert.Equal([1, 1, 1], (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct)).Values);
     }
@@ -486,7 +486,7 @@ public class TopicRestoreTests
 
         await using var live = await LiveCluster.StartAsync(1, store: store);
 
-        var preview = await live.Administrator().DoAsync("cluster restore --dry-run");
+        var preview = await live.PlainAdministrator().DoAsync("cluster restore --dry-run");
 
         Assert.Contains("replication factor of 1 topic is lowered to 1", preview.Error, StringComparison.Ordinal);
     }

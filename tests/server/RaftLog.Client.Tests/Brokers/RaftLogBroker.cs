@@ -1,24 +1,31 @@
-using RaftLog.Server;
-using RaftLog.Server.Configuration;
+using System.Net;
+using RaftLog.Testing;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Client.Tests.Brokers;
 
 /// <summary>
-/// RaftLog's broker, in this process and in memory. Each test class has its own, so classes run in parallel.
+/// RaftLog's broker, in this process and in memory. It advertises the proxy, so each test class has its own, and the
+/// classes run in parallel.
 /// </summary>
 public sealed class RaftLogBroker : BrokerUnderTest
 {
-    private BrokerServer? _broker;
+    private EmbeddedBroker? _broker;
 
     public override async ValueTask InitializeAsync()
     {
-        var options = new BrokerOptions { Listeners = [new ListenerOptions { Port = 0, Advertised = Proxy.Address }] };
-        options.Node.DataDir = NodeOptions.InMemoryDataDir;
-        options.Admin.Port = 0;
+        var options = new EmbeddedBrokerOptions
+        {
+            Alter = each =>
+            {
+                each.Listeners[0].Advertised = Proxy.Address;
+                each.UseSmallInternalTopics();
+            },
+        };
         foreach (var (name, value) in GroupConfigs)
             options.Groups[name] = value;
-        _broker = await BrokerServer.StartAsync(options);
-        Proxy.Broker = _broker.KafkaEndpoints[0];
+        _broker = await EmbeddedBroker.StartAsync(options);
+        Proxy.Broker = IPEndPoint.Parse(_broker.BootstrapServers);
     }
 
     public override async ValueTask DisposeAsync()

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Hosting;
 using RaftLog.Client.EntityFrameworkCore;
 using RaftLog.Client.Hosting;
 using RaftLog.Testing;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Client.Tests.EntityFrameworkCore;
 
@@ -36,7 +37,12 @@ internal sealed class Scene : IAsyncDisposable
     /// <summary>Starts a broker with the topic <c>orders</c>, and creates the tables.</summary>
     internal static async Task<Scene> StartAsync()
     {
-        var options = new EmbeddedBrokerOptions { AutoCreateTopics = false, Topics = { ["orders"] = 1 } };
+        var options = new EmbeddedBrokerOptions
+        {
+            AutoCreateTopics = false,
+            Topics = { ["orders"] = 1 },
+            Alter = QuickSettings.UseSmallInternalTopics,
+        };
         var scene = new Scene(await EmbeddedBroker.StartAsync(options, Ct));
         await using var shop = scene.OpenShop();
         await shop.Database.EnsureCreatedAsync(Ct);

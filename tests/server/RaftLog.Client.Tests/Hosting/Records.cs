@@ -2,6 +2,7 @@ using System.Text;
 using RaftLog.Client.Hosting;
 using RaftLog.Primitives;
 using RaftLog.Testing;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Client.Tests.Hosting;
 
@@ -13,7 +14,15 @@ internal static class Records
     /// </summary>
     internal static async Task<EmbeddedBroker> StartBrokerAsync(params string[] orders)
     {
-        var options = new EmbeddedBrokerOptions { Topics = { ["orders"] = 1, ["invoices"] = 1 } };
+        var options = new EmbeddedBrokerOptions
+        {
+            Topics = { ["orders"] = 1, ["invoices"] = 1 },
+            Alter = static each =>
+            {
+                each.UseSmallInternalTopics();
+                each.UseFrequentHeartbeats();
+            },
+        };
         var broker = await EmbeddedBroker.StartAsync(options, TestContext.Current.CancellationToken);
         var permanent = new Dictionary<string, string> { ["retention.ms"] = "-1" };
         await broker.CreateTopicAsync(

@@ -265,7 +265,10 @@ public sealed class ClientReadmeTests
 
     [Fact]
     public void The_readme_shows_no_other_code() =>
-        ReadmeCode.AssertRuns("clients/RaftLog.Client/README.md", "tests/server/RaftLog.Client.Tests/Testing/ClientReadmeTests.cs");
+        ReadmeCode.AssertRuns(
+            "clients/RaftLog.Client/README.md",
+            "tests/server/RaftLog.Client.Tests/Testing/ClientReadmeTests.cs"
+        );
 
     private static async Task CollectBatchesAsync(RaftLogClient client, CancellationToken cancel)
     {

@@ -76,5 +76,8 @@ public sealed class ReadmeTests
 
     [Fact]
     public void The_readme_shows_no_other_code() =>
-        ReadmeCode.AssertRuns("clients/RaftLog.Testing/README.md", "tests/server/RaftLog.Client.Tests/Testing/ReadmeTests.cs");
+        ReadmeCode.AssertRuns(
+            "clients/RaftLog.Testing/README.md",
+            "tests/server/RaftLog.Client.Tests/Testing/ReadmeTests.cs"
+        );
 }

@@ -12,7 +12,9 @@ namespace RaftLog.Server.Tests.AdminApi;
 internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler = null) : IDisposable
 {
     internal HttpClient Http { get; } =
-        new(handler ?? new SocketsHttpHandler { UseProxy = false, Expect100ContinueTimeout = BrokerCluster.WaitTimeout })
+        new(
+            handler ?? new SocketsHttpHandler { UseProxy = false, Expect100ContinueTimeout = BrokerCluster.WaitTimeout }
+        )
         {
             BaseAddress = new Uri(
                 $"{(broker.IsAdminEncrypted ? "https" : "http")}://127.0.0.1:{broker.AdminEndpoint.Port}/api/v1/"

@@ -62,7 +62,10 @@ public sealed class DirectoryGenerationUpdaterTests
 
         var read = Task.Run(() => (generation.HighestBefore(peer, Guid.NewGuid()), generation.HasRecorded(peer, 8)));
 
-        Assert.Equal((7, false), await read.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken));
+        Assert.Equal(
+            (7, false),
+            await read.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken)
+        );
         disk.Resume();
         await write;
         Assert.True(generation.HasRecorded(peer, 8));

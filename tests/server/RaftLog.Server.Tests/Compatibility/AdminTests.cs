@@ -4,7 +4,8 @@ using Confluent.Kafka.Admin;
 namespace RaftLog.Server.Tests.Compatibility;
 
 /// <summary>Admin operations through librdkafka.</summary>
-public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker>
+[Collection(nameof(SharedDiskBroker))]
+public sealed class AdminTests(DiskBroker broker)
 {
     [Fact]
     public async Task Created_topic_is_described_with_its_partitions()

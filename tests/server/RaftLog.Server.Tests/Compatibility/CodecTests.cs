@@ -7,7 +7,8 @@ namespace RaftLog.Server.Tests.Compatibility;
 /// <summary>
 /// Every codec, with and without keys, with and without idempotence: what was sent is what is read, in order.
 /// </summary>
-public sealed class CodecTests(HostedBroker broker) : IClassFixture<HostedBroker>
+[Collection(nameof(SharedDiskBroker))]
+public sealed class CodecTests(DiskBroker broker)
 {
     private const int Partitions = 3;
 

@@ -13,7 +13,7 @@ public sealed class CompactionTests
     [Fact]
     public async Task The_latest_record_of_each_key_stays_as_it_was_written_in_every_codec()
     {
-        await using var broker = await HostedBroker.StartAsync(options =>
+        await using var broker = await DiskBroker.StartAsync(options =>
             options.TopicDefaults["log.cleaner.backoff.ms"] = "0"
         );
         await Client.CreateTopicAsync(
@@ -65,7 +65,7 @@ public sealed class CompactionTests
     /// <summary>
     /// Writes four batches. Compaction leaves only the headers of the first three, and part of the last.
     /// </summary>
-    private static void Write(HostedBroker broker, CompressionType codec, List<Message<byte[]?, byte[]?>> written)
+    private static void Write(DiskBroker broker, CompressionType codec, List<Message<byte[]?, byte[]?>> written)
     {
         using var producer = Client.Producer(broker.Bootstrap, c =>
             (c.CompressionType, c.EnableIdempotence, c.BatchNumMessages, c.LingerMs) = (codec, true, 10, 100)

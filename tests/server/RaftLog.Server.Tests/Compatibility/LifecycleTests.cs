@@ -15,7 +15,7 @@ public sealed class LifecycleTests
     [Fact]
     public async Task Producer_survives_broker_restarts_without_loss_or_duplicates()
     {
-        await using var broker = await HostedBroker.StartAsync();
+        await using var broker = await DiskBroker.StartAsync();
         await Client.CreateTopicAsync(broker.Bootstrap, "survives");
         var reports = new ConcurrentDictionary<int, DeliveryReport<byte[]?, byte[]?>>();
         using var producer = Client.Producer(broker.Bootstrap, c =>
@@ -58,7 +58,7 @@ public sealed class LifecycleTests
     [Fact]
     public async Task Restarted_broker_still_has_topics_configs_and_records()
     {
-        await using var broker = await HostedBroker.StartAsync();
+        await using var broker = await DiskBroker.StartAsync();
         await Client.CreateTopicAsync(broker.Bootstrap, "kept", partitions: 4, new() { ["retention.ms"] = "3600000" });
         using (var producer = Client.Producer(broker.Bootstrap))
         {
@@ -80,10 +80,10 @@ public sealed class LifecycleTests
     [Fact]
     public async Task Several_brokers_live_in_one_process_and_know_nothing_of_each_other()
     {
-        await using var first = await HostedBroker.StartAsync();
-        await using var second = await HostedBroker.StartAsync(o => o.Node.Id = 7);
-        await using var third = await HostedBroker.StartAsync(o => o.Node.DataDir = NodeInMemory);
-        HostedBroker[] brokers = [first, second, third];
+        await using var first = await DiskBroker.StartAsync();
+        await using var second = await DiskBroker.StartAsync(o => o.Node.Id = 7);
+        await using var third = await DiskBroker.StartAsync(o => o.Node.DataDir = NodeInMemory);
+        DiskBroker[] brokers = [first, second, third];
 
         for (var i = 0; i < brokers.Length; i++)
         {

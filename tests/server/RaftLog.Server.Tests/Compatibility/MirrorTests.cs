@@ -20,7 +20,7 @@ public sealed class MirrorTests
     {
         using var kafka = new KafkaProcess(KafkaInstallation.Require());
         var source = await StartAsync(kafka);
-        await using var target = await HostedBroker.StartAsync(options =>
+        await using var target = await DiskBroker.StartAsync(options =>
             options.MirrorSources.Add(new() { Name = "kafka", BootstrapServers = source })
         );
         var protocols = Enum.GetValues<GroupProtocol>();
@@ -53,7 +53,7 @@ public sealed class MirrorTests
         return address;
     }
 
-    private static async Task ApplyAsync(HostedBroker broker, string verb)
+    private static async Task ApplyAsync(DiskBroker broker, string verb)
     {
         using var http = new HttpClient { BaseAddress = new Uri($"http://{broker.Admin}/api/v1/mirrors/kafka/") };
         await Waiting.UntilAsync(async () =>

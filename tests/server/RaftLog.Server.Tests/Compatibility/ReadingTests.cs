@@ -3,7 +3,8 @@ using Confluent.Kafka;
 namespace RaftLog.Server.Tests.Compatibility;
 
 /// <summary>Start offsets and watermarks.</summary>
-public sealed class ReadingTests(HostedBroker broker) : IClassFixture<HostedBroker>
+[Collection(nameof(SharedDiskBroker))]
+public sealed class ReadingTests(DiskBroker broker)
 {
     private const int Records = 1000;
     private static readonly DateTime Start = new(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc);

@@ -4,7 +4,8 @@ using Confluent.Kafka;
 namespace RaftLog.Server.Tests.Compatibility;
 
 /// <summary>Records of every shape, and what a topic's configs do to them.</summary>
-public sealed class RecordTests(HostedBroker broker) : IClassFixture<HostedBroker>
+[Collection(nameof(SharedDiskBroker))]
+public sealed class RecordTests(DiskBroker broker)
 {
     private const int MessageBytesMax = 1_048_588;
 

@@ -12,7 +12,8 @@ namespace RaftLog.Server.Tests.Compatibility;
 /// <summary>librdkafka gets tokens by itself, from an issuer in this process.</summary>
 public sealed class TokenAuthenticationTests : IAsyncLifetime
 {
-    private readonly RSA _key = RSA.Create(2048);
+    private static readonly RSA Key = RSA.Create(2048);
+
     private readonly WebApplication _issuer;
     private string _audience = "raftlog";
 
@@ -33,11 +34,7 @@ public sealed class TokenAuthenticationTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync() => await _issuer.StartAsync();
 
-    public async ValueTask DisposeAsync()
-    {
-        await _issuer.DisposeAsync();
-        _key.Dispose();
-    }
+    public ValueTask DisposeAsync() => _issuer.DisposeAsync();
 
     [Fact]
     public async Task A_client_with_a_token_of_the_issuer_exchanges_records()
@@ -84,8 +81,8 @@ public sealed class TokenAuthenticationTests : IAsyncLifetime
         );
     }
 
-    private Task<HostedBroker> StartAsync() =>
-        HostedBroker.StartAsync(options =>
+    private Task<DiskBroker> StartAsync() =>
+        DiskBroker.StartAsync(options =>
         {
             options.Listeners[0].Security = ListenerSecurity.SaslPlaintext;
             options.Listeners[0].Sasl.Mechanisms = [ListenerSaslMechanism.OAuthBearer];
@@ -109,7 +106,7 @@ public sealed class TokenAuthenticationTests : IAsyncLifetime
 
     private string Keys()
     {
-        var parts = _key.ExportParameters(includePrivateParameters: false);
+        var parts = Key.ExportParameters(includePrivateParameters: false);
         return $$"""{"keys":[{"kty":"RSA","use":"sig","kid":"1","n":"{{Encode(parts.Modulus!)}}","e":"{{Encode(parts.Exponent!)}}"}]}""";
     }
 
@@ -119,7 +116,7 @@ public sealed class TokenAuthenticationTests : IAsyncLifetime
         var claims =
             $$"""{"iss":"https://issuer.test","aud":"{{_audience}}","sub":"librdkafka","iat":{{now}},"exp":{{now + 600}}}""";
         var unsigned = $"{Encode("""{"alg":"RS256","kid":"1"}"""u8)}.{Encode(Encoding.UTF8.GetBytes(claims))}";
-        return $"{unsigned}.{Encode(_key.SignData(Encoding.UTF8.GetBytes(unsigned), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1))}";
+        return $"{unsigned}.{Encode(Key.SignData(Encoding.UTF8.GetBytes(unsigned), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1))}";
     }
 
     private static string Encode(ReadOnlySpan<byte> bytes) => Base64Url.EncodeToString(bytes);

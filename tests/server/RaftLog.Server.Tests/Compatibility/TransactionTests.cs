@@ -4,7 +4,7 @@ using Confluent.Kafka;
 namespace RaftLog.Server.Tests.Compatibility;
 
 /// <summary>librdkafka's transactions. Topic, transactional id and group of a test have one name.</summary>
-public sealed class TransactionTests(HostedBroker broker) : IClassFixture<HostedBroker>
+public sealed class TransactionTests(DiskBroker broker) : IClassFixture<DiskBroker>
 {
     [Fact]
     public async Task Only_read_uncommitted_consumers_see_aborted_or_open_transactions()

@@ -33,9 +33,7 @@ public class DeploymentSamplesTests
     public void Cluster_samples_in_the_manual_are_valid_for_each_broker(string name)
     {
         const string Begin = "\n```yaml\n";
-        var page = File.ReadAllText(
-            Path.Combine(Repository.Root, "docs", "operating", name)
-        );
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "operating", name));
         var samples = page.Split(Begin)
             .Skip(1)
             .Where(static text => text.StartsWith("cluster:", StringComparison.Ordinal))
@@ -142,6 +140,5 @@ public class DeploymentSamplesTests
     private static string Text(YamlNode node, params string[] path) =>
         At(node, path) is YamlScalarNode { Value: { } value } ? value : "";
 
-    private static string Read(string name) =>
-        File.ReadAllText(Path.Combine(Repository.Root, "docs", "deploy", name));
+    private static string Read(string name) => File.ReadAllText(Path.Combine(Repository.Root, "docs", "deploy", name));
 }

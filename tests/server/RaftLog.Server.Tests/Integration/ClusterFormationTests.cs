@@ -26,7 +26,7 @@ public sealed class ClusterFormationTests
         Assert.Equal(Enumerable.Range(1, seeds), [.. cluster.Image(1).MetadataVoters]);
         Assert.All(cluster.Brokers, b => Assert.Equal(seeds, b.Member.Metadata.Status.Configuration.Voters.Count));
         Assert.Equal(
-            $"127.0.0.1:{19002}",
+            "127.0.0.1:2",
             $"{cluster.Image(1).Brokers[2].Peer?.Host}:{cluster.Image(1).Brokers[2].Peer?.Port}"
         );
     }
@@ -40,7 +40,7 @@ public sealed class ClusterFormationTests
 
         await BrokerCluster.EventuallyAsync(() =>
             cluster.Log.HasMessage(
-                "forming a cluster needs all seeds; unreachable: 3 [3 (127.0.0.1:19003: connection refused)]"
+                "forming a cluster needs all seeds; unreachable: 3 [3 (127.0.0.1:3: connection refused)]"
             )
         );
         Assert.All(starts, s => Assert.False(s.IsCompleted));

@@ -166,7 +166,9 @@ public sealed class ClusterMembershipTests
     {
         await using var cluster = await BrokerCluster.FormedAsync(3);
         var controller = await cluster.ControllerAsync();
-        await BrokerCluster.EventuallyAsync(() => cluster.Image(controller).Brokers.Values.Count(b => !b.IsFenced) == 3);
+        await BrokerCluster.EventuallyAsync(() =>
+            cluster.Image(controller).Brokers.Values.Count(b => !b.IsFenced) == 3
+        );
 
         await cluster.StopAsync(controller);
 

@@ -151,7 +151,9 @@ public sealed class OtherHistoryTests
         await Task.WhenAll(first, scene.Cluster.StartAllAsync(2, 3));
 
         var failure = await Assert.ThrowsAsync<BrokerStartException>(() =>
-            scene.Cluster[Learner].Completion.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken)
+            scene
+                .Cluster[Learner]
+                .Completion.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken)
         );
         Assert.Contains(RolledBack, failure.Message, StringComparison.Ordinal);
         await scene.KillAsync(Learner);

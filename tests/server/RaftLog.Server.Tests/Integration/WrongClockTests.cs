@@ -48,6 +48,8 @@ public sealed class WrongClockTests
 
         await cluster.StartAllAsync(1, 2);
 
-        await BrokerCluster.EventuallyAsync(() => cluster.Brokers.All(static broker => !broker.Node.Host.IsClockTrusted));
+        await BrokerCluster.EventuallyAsync(() =>
+            cluster.Brokers.All(static broker => !broker.Node.Host.IsClockTrusted)
+        );
     }
 }

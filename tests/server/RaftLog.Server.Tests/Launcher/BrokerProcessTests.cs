@@ -233,7 +233,8 @@ public sealed class BrokerProcessTests : IDisposable
     [Fact]
     public void The_sample_systemd_unit_matches_the_requirements_of_the_broker()
     {
-        var unit = Repository.Lines("docs/deploy/raftlog-broker.service")
+        var unit = Repository
+            .Lines("docs/deploy/raftlog-broker.service")
             .Where(static line => line.Contains('=') && !line.StartsWith('#'))
             .ToDictionary(static line => line[..line.IndexOf('=')], static line => line[(line.IndexOf('=') + 1)..]);
         var command = unit["ExecStart"].Split(' ');

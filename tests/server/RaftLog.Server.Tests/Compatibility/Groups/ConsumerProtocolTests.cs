@@ -6,12 +6,12 @@ namespace RaftLog.Server.Tests.Compatibility.Groups;
 /// <summary>A broker with a short heartbeat interval and session timeout for consumer groups.</summary>
 public sealed class ConsumerGroupsBroker : IAsyncLifetime
 {
-    private HostedBroker? _broker;
+    private DiskBroker? _broker;
 
-    internal HostedBroker Broker => _broker ?? throw new InvalidOperationException("The broker is not started.");
+    internal DiskBroker Broker => _broker ?? throw new InvalidOperationException("The broker is not started.");
 
     public async ValueTask InitializeAsync() =>
-        _broker = await HostedBroker.StartAsync(static o =>
+        _broker = await DiskBroker.StartAsync(static o =>
         {
             o.Groups["group.initial.rebalance.delay.ms"] = "0";
             o.Groups["group.consumer.min.heartbeat.interval.ms"] = "100";

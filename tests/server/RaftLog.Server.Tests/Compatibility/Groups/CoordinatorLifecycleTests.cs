@@ -133,8 +133,8 @@ public sealed class CoordinatorLifecycleTests
         config.ReconnectBackoffMaxMs = 100;
     }
 
-    private static Task<HostedBroker> StartAsync(Action<Server.Configuration.BrokerOptions>? configure = null) =>
-        HostedBroker.StartAsync(o =>
+    private static Task<DiskBroker> StartAsync(Action<Server.Configuration.BrokerOptions>? configure = null) =>
+        DiskBroker.StartAsync(o =>
         {
             o.Groups["group.initial.rebalance.delay.ms"] = "0";
             o.Groups["offsets.topic.num.partitions"] = OffsetsPartitions.ToString(CultureInfo.InvariantCulture);

@@ -3,7 +3,8 @@ using Confluent.Kafka;
 namespace RaftLog.Server.Tests.Compatibility.Groups;
 
 /// <summary>A typical first program: one consumer in a group, against a broker with default settings.</summary>
-public sealed class FirstProgramTests(HostedBroker broker) : IClassFixture<HostedBroker>
+[Collection(nameof(SharedDiskBroker))]
+public sealed class FirstProgramTests(DiskBroker broker)
 {
     [Theory]
     [InlineData(GroupProtocol.Classic)]

@@ -5,12 +5,12 @@ namespace RaftLog.Server.Tests.Compatibility.Groups;
 /// <summary>A broker without an initial rebalance delay.</summary>
 public sealed class QuickGroupsBroker : IAsyncLifetime
 {
-    private HostedBroker? _broker;
+    private DiskBroker? _broker;
 
-    internal HostedBroker Broker => _broker ?? throw new InvalidOperationException("The broker is not started.");
+    internal DiskBroker Broker => _broker ?? throw new InvalidOperationException("The broker is not started.");
 
     public async ValueTask InitializeAsync() =>
-        _broker = await HostedBroker.StartAsync(static o => o.Groups["group.initial.rebalance.delay.ms"] = "0");
+        _broker = await DiskBroker.StartAsync(static o => o.Groups["group.initial.rebalance.delay.ms"] = "0");
 
     public async ValueTask DisposeAsync() => await Broker.DisposeAsync();
 }
