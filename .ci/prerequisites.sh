@@ -12,7 +12,7 @@ optional_folder RAFTLOG_KAFKA peers/kafka
 optional_folder RAFTLOG_KAFKA_STREAMS peers/streams
 optional_folder RAFTLOG_KAFKA_SCHEMAS kafka-protocol/messages
 
-# install_packages DEBIAN_PACKAGE...: also installs the Kafka clients that both tiers use.
+# install_packages DEBIAN_PACKAGE...: also installs the Kafka clients that every job uses.
 install_packages() {
   local runtimes=()
   command -v javac >/dev/null || runtimes+=(default-jdk-headless)
@@ -59,24 +59,26 @@ install_tool() {
 # numbers are hexadecimal.
 for_compilers=(env DOTNET_gcConcurrent=0 DOTNET_GCDynamicAdaptationMode=0 DOTNET_GCgen0size=8000000 DOTNET_TC_CallCountThreshold=200)
 
-# build PROPERTY=VALUE: builds the solution.
+# build OPTION...: builds the solution.
 build() {
   step "build"
-  logged "${for_compilers[@]}" dotnet build RaftLog.sln -c Release -v q -nologo -p:"$1" || abort "build" "see the compiler's errors above"
+  logged "${for_compilers[@]}" dotnet build RaftLog.sln -c Release -v q -nologo "$@" || abort "build" "see the compiler's errors above"
 }
 
-# A hash of every file that a native executable is built from, committed or not.
-product_hash() {
-  git ls-files -z --cached --others --exclude-standard src broker clients 'Directory.*' global.json ':!*.md' |
-    xargs -0 sha256sum 2>/dev/null | cat - <(dotnet --version) | sha256sum
+# files_hash [PATHSPEC...]: a hash of these files, committed or not, and of the SDK's version.
+files_hash() {
+  git ls-files -z --cached --others --exclude-standard "$@" | sort -z | xargs -0 sha256sum 2>/dev/null |
+    cat - <(echo "$sdk_version") | sha256sum | cut -c 1-16
 }
+sdk_version=$(dotnet --version)
 
-# publish PROJECT EXECUTABLE: builds a native executable, as shipped, unless an earlier run has built it from the same files.
+# publish PROJECT EXECUTABLE [FOLDER...]: builds a native executable, as shipped, from src, broker and these folders, unless an
+# earlier run has built it from the same files.
 # Without a linker or the AOT compiler's packages, the suites use the JIT build.
 publish() {
   local folder=${2%/*} hash
   local command=(logged dotnet publish "$1" -c Release -o "$folder" -v q -nologo)
-  hash=$(product_hash)
+  hash=$(files_hash src broker 'Directory.*' global.json "${@:3}" ':!*.md')
   [ "$(cat "$folder.hash" 2>/dev/null)" != "$hash" ] || return 0
   step "native build of $1"
   rm -rf "$folder" "$folder.hash"

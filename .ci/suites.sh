@@ -10,12 +10,14 @@ work=$(mktemp -d)
 trap 'kill $(jobs -p) 2>/dev/null; rm -rf "$work"' EXIT
 
 step_name="" step_start=0
-# step NAME: prints a heading, and records the duration of the previous step.
+# step [NAME]: records the duration of the previous step, and prints the heading of the next one.
 step() {
-  [ -z "$step_name" ] || printf '%5d s  %s\n' $((SECONDS - step_start)) "$step_name" >>"$work/times"
-  step_name=$1 step_start=$SECONDS
-  printf '\n== %s (at %s s)\n' "$step_name" "$SECONDS"
+  [ -z "$step_name" ] || record_duration "$step_name" "$step_start"
+  step_name=${1:-} step_start=$SECONDS
+  [ -z "$step_name" ] || heading "$step_name"
 }
+heading() { printf '\n== %s (at %s s)\n' "$1" "$SECONDS"; }
+record_duration() { printf '%5d s  %s\n' $((SECONDS - $2)) "$1" >>"$work/times"; }
 
 # fail NAME REASON
 fail() {
@@ -35,9 +37,12 @@ skip() {
   echo "skip $1: $2" | tee -a "$work/skips"
 }
 
+# The function that is called with the NAME and OUTPUT_FILE of each suite that passes.
+on_pass=:
+
 # tally NAME EXIT_CODE OUTPUT_FILE: adds a suite's counts, and keeps its failures and skips for the summary.
 tally() {
-  local name=$1 code=$2 output=$3 p f s
+  local name=$1 code=$2 output=$3 failed_before=$failed p f s
   grep -E -A 6 '^(FAIL|failed) ' "$output" | grep -vE '^(ok |--)| passed(,| \()|^$' | cut -c 1-400 | awk -v name="$name" '{ print name ": " $0 }' >>"$work/failures"
   grep -E '^skip(ped)? ' "$output" | cut -c 1-200 >>"$work/skips"
   read -r p f s < <(grep -E '^[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped$' "$output" | tail -1 | tr -dc '0-9 \n')
@@ -50,6 +55,7 @@ tally() {
     [ $((p + f + s)) -gt 0 ] || fail "$name" "ran no check"
     if [ "$f" -eq 0 ] && { [ "$code" -ne 0 ] || grep -q '^FAIL ' "$output"; }; then fail "$name" "exit code $code or a FAIL line, although its count has no failure"; fi
   fi
+  [ "$failed" -gt "$failed_before" ] || "$on_pass" "$name" "$output"
 }
 
 # logged COMMAND...: runs it with the timeout, shows its output and keeps it in $work/output.
@@ -72,23 +78,37 @@ suite() {
   tally "$name" $? "$work/output"
 }
 
-background_names=() background_pids=()
-# background_suite NAME COMMAND...: a CPU-bound suite. It runs at the lowest priority beside the following suites, which mostly wait.
+# The names and start times of the running background suites, by process id.
+declare -A background_names=() background_starts=()
+
+# background_suite NAME COMMAND...: starts a suite. Its output is printed when it is awaited.
 background_suite() {
-  timeout -k 10 "$suite_timeout" nice -n 19 "${@:2}" >"$work/background-${#background_pids[@]}" 2>&1 &
-  background_names+=("$1") background_pids+=("$!")
+  # The exit code goes to a file, because `wait -n` misses a process that has ended before the call.
+  {
+    local output=$work/background-$BASHPID
+    timeout -k 10 "$suite_timeout" "${@:2}" >"$output" 2>&1 </dev/null &
+    trap 'kill $!' TERM
+    wait $!
+    echo $? >"$output.code"
+  } &
+  background_names[$!]=$1 background_starts[$!]=$SECONDS
 }
 
+# await_background_suites [COUNT]: waits until at most COUNT are still running; by default none.
 await_background_suites() {
-  local i code
-  for i in "${!background_pids[@]}"; do
-    step "${background_names[i]} (waiting for the background)"
-    wait "${background_pids[i]}"
-    code=$?
-    cat "$work/background-$i"
-    tally "${background_names[i]}" "$code" "$work/background-$i"
+  local pid
+  step
+  while [ ${#background_names[@]} -gt "${1:-0}" ]; do
+    sleep 0.2
+    for pid in "${!background_names[@]}"; do
+      ! kill -0 "$pid" 2>/dev/null || continue
+      heading "${background_names[$pid]}"
+      record_duration "${background_names[$pid]} (beside other suites)" "${background_starts[$pid]}"
+      cat "$work/background-$pid"
+      tally "${background_names[$pid]}" "$(cat "$work/background-$pid.code" 2>/dev/null || echo 137)" "$work/background-$pid"
+      unset "background_names[$pid]"
+    done
   done
-  background_names=() background_pids=()
 }
 
 last_note=""

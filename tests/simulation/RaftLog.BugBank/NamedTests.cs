@@ -39,66 +39,51 @@ internal sealed class NamedTests(string root)
         return failed == 0 ? 0 : 1;
     }
 
-    /// <summary>Finds the project that contains a test.</summary>
+    /// <summary>Finds the folder of the project that contains a test: <c>tests/GROUP/PROJECT</c>.</summary>
     private string ProjectOf(string test)
     {
         var tests = Path.Combine(root, "tests");
         var file = Directory
             .EnumerateFiles(tests, "*Tests.cs", SearchOption.AllDirectories)
             .First(file => File.ReadAllText(file).Contains($" {test}(", StringComparison.Ordinal));
-        return Path.GetRelativePath(tests, file).Split(Path.DirectorySeparatorChar)[0];
+        return Path.Combine([tests, .. Path.GetRelativePath(tests, file).Split(Path.DirectorySeparatorChar)[..2]]);
     }
 
-    private int CountMissed(string project, List<PlantedBug> bugs)
+    private static int CountMissed(string project, List<PlantedBug> bugs)
     {
-        string[] build =
-        [
-            "build",
-            Path.Combine(root, "tests", project),
-            "-c",
-            "Release",
-            "-p:BugBank=true",
-            "-v",
-            "q",
-            "-nologo",
-        ];
+        string[] build = ["build", project, "-c", "Release", "-p:BugBank=true", "-v", "q", "-nologo"];
         if (Execute("dotnet", build, Timeout.InfiniteTimeSpan) != 0)
             return bugs.Count;
         if (Test(project, bug: null, bugs.Select(static bug => bug.FoundBy!).Distinct()) != 0)
         {
-            Console.WriteLine($"FAIL {project}: the tests of its {bugs.Count} bugs don't pass without them");
+            Console.WriteLine(
+                $"FAIL {Path.GetFileName(project)}: the tests of its {bugs.Count} bugs don't pass without them"
+            );
             return bugs.Count;
         }
 
         return bugs.Count(bug => !IsFound(project, bug));
     }
 
-    private bool IsFound(string project, PlantedBug bug)
+    private static bool IsFound(string project, PlantedBug bug)
     {
         var exitCode = Test(project, bug.Name, [bug.FoundBy!]);
         Console.WriteLine(
             exitCode switch
             {
                 SomeFailed => $"ok   {bug.Name}: {bug.FoundBy}",
-                0 => $"MISSED {bug.Name}: {bug.FoundBy} passes all the same",
-                null => $"MISSED {bug.Name}: {bug.FoundBy} does not end",
-                _ => $"MISSED {bug.Name}: {bug.FoundBy} did not run, the test program ended with {exitCode}",
+                0 => $"FAIL {bug.Name}: {bug.FoundBy} passes all the same",
+                null => $"FAIL {bug.Name}: {bug.FoundBy} does not end",
+                _ => $"FAIL {bug.Name}: {bug.FoundBy} did not run, the test program ended with {exitCode}",
             }
         );
         return exitCode == SomeFailed;
     }
 
-    private int? Test(string project, string? bug, IEnumerable<string> tests)
+    private static int? Test(string project, string? bug, IEnumerable<string> tests)
     {
-        var program = Path.Combine(
-            root,
-            "tests",
-            project,
-            "bin",
-            "bugbank",
-            "Release",
-            OperatingSystem.IsWindows() ? $"{project}.exe" : project
-        );
+        var name = Path.GetFileName(project) + (OperatingSystem.IsWindows() ? ".exe" : "");
+        var program = Path.Combine(project, "bin", "bugbank", "Release", name);
         return Execute(
             program,
             [.. tests.SelectMany(static test => (string[])["--filter-method", $"*.{test}"])],

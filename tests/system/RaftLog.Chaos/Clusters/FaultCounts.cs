@@ -24,7 +24,7 @@ internal sealed record FaultCounts
     /// <summary>The total number of faults, excluding the rolling restart in every run.</summary>
     internal int Total => Kills + Pauses + Partitions + Moves + Reassignments + Restores + WholeKills + PowerCuts;
 
-    /// <summary>The full tier's run.</summary>
+    /// <summary>The run of <c>.ci/run full</c>.</summary>
     internal static FaultCounts Short { get; } =
         new()
         {
@@ -52,7 +52,7 @@ internal sealed record FaultCounts
             PowerCuts = 30,
         };
 
-    /// <summary>The full tier's run with one or two replicas.</summary>
+    /// <summary>The run of <c>.ci/run release</c> with one or two replicas.</summary>
     internal static FaultCounts Brief { get; } =
         new()
         {
