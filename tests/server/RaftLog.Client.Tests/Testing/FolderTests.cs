@@ -46,7 +46,7 @@ public sealed class FolderTests : IDisposable
         await broker.SendAsync("orders", "old");
 
         await client.Admin.DeleteTopicAsync("orders", Cancel);
-        await Waiting.UntilAsync(() => Files("orders", "*").Count == 0);
+        await Waiting.UntilAsync(() => !_folder.EnumerateDirectories("orders-*").Any());
         await broker.CreateTopicAsync("orders", partitions: 5, cancellationToken: Cancel);
         await broker.SendAsync("orders", "new");
 
