@@ -6,7 +6,10 @@ public enum AckLevel : byte
     /// <summary>The produce is never acknowledged (acks=0). The batch is still appended normally.</summary>
     None,
 
-    /// <summary>After the leader's append (acks=1), with no durability guarantee.</summary>
+    /// <summary>
+    /// When the leader has the batch at the topic's durability level, or the batch is committed (acks=1). A single
+    /// replica waits for the commit, so that the batch is also readable.
+    /// </summary>
     Leader,
 
     /// <summary>

@@ -36,11 +36,6 @@ internal sealed class ProduceAdmission(
 
     private long _countedBytes;
 
-    /// <summary>
-    /// True if an acknowledgement that does not advance the commit index may still satisfy <c>min.insync.replicas</c>.
-    /// </summary>
-    internal bool MayNeedMoreThanMajority => partition.Settings.MinInSyncReplicas > 1;
-
     /// <summary>True if this broker and a majority of the voters have disk space for records.</summary>
     internal bool HasSpace => log.Health == ReplicaHealth.Healthy && HasSpaceOn(replicasMin: 1);
 
@@ -88,12 +83,15 @@ internal sealed class ProduceAdmission(
 
     internal void Appended(int bytes) => disk.UseSpace(bytes);
 
-    /// <summary>Checks <c>min.insync.replicas</c>, which may exceed the majority that commits.</summary>
-    internal bool HasEnoughReplicas(LogIndex index)
-    {
-        var requiredCount = RequiredReplicas;
-        return requiredCount <= 1 || node.CountVotersHolding(index) >= requiredCount;
-    }
+    /// <summary>True if an appended batch is stored as its <see cref="AckLevel"/> requires.</summary>
+    internal bool MayAcknowledge(PendingProduce produce, LogIndex commitIndex) =>
+        produce.Acks switch
+        {
+            AckLevel.Quorum => produce.Index <= commitIndex && HasEnoughReplicas(produce.Index),
+            AckLevel.Leader => produce.Index <= commitIndex
+                || (produce.Index <= node.AckableIndex && !node.IsLoneVoter()),
+            _ => true,
+        };
 
     /// <summary>Updates the broker's total of uncommitted bytes.</summary>
     internal void RoundEnded()
@@ -102,6 +100,13 @@ internal sealed class ProduceAdmission(
         if (bytes != _countedBytes)
             uncommitted.Add(bytes - _countedBytes);
         _countedBytes = bytes;
+    }
+
+    /// <summary>Checks <c>min.insync.replicas</c>, which may exceed the majority that commits.</summary>
+    private bool HasEnoughReplicas(LogIndex index)
+    {
+        var requiredCount = RequiredReplicas;
+        return requiredCount <= 1 || node.CountVotersHolding(index) >= requiredCount;
     }
 
     private bool HasSpaceOn(int replicasMin) => !disk.IsFull && node.HasSpaceForRecords(replicasMin);

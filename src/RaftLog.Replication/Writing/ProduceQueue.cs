@@ -13,8 +13,8 @@ namespace RaftLog.Replication.Writing;
 /// A batch is held <em>before</em> its append during a leadership transfer, and while too many bytes are uncommitted or
 /// unwritten. Rejecting the batch would cost more than waiting. During a transfer the client would refresh its
 /// metadata, find the old leader and keep backing off. Later batches could also be written before the retry. After its
-/// append, a batch is parked until its entry (same term and index) commits. The first batch of a transaction also waits
-/// for the coordinator, in the <see cref="VerificationGuard"/>.
+/// append, a batch is parked until its entry (same term and index) is stored as its <see cref="AckLevel"/> requires.
+/// The first batch of a transaction also waits for the coordinator, in the <see cref="VerificationGuard"/>.
 /// </remarks>
 internal sealed class ProduceQueue(
     RaftNode node,
@@ -33,7 +33,8 @@ internal sealed class ProduceQueue(
     private PendingProduce? _released;
     private bool _isReleasing;
 
-    // Appended batches waiting for their commit.
+    // Appended batches waiting for their acknowledgement. Those with acks=1 must not queue behind those with acks=all.
+    private readonly Queue<PendingProduce> _awaitingWrite = new();
     private readonly Queue<PendingProduce> _awaitingCommit = new();
     private readonly List<PendingProduce> _duplicatesAwaitingCommit = [];
 
@@ -49,7 +50,8 @@ internal sealed class ProduceQueue(
     internal ProduceTimer? Timer { get; init; }
 
     internal bool IsEmpty =>
-        _awaitingCommit.Count == 0
+        _awaitingWrite.Count == 0
+        && _awaitingCommit.Count == 0
         && _duplicatesAwaitingCommit.Count == 0
         && _held.Count == 0
         && _awaitingNewLeader.Count == 0
@@ -118,16 +120,19 @@ internal sealed class ProduceQueue(
     }
 
     /// <summary>
-    /// Completes committed batches. No term check is needed: only a leader has batches that wait for a commit, and it
-    /// fails all of them when its term ends.
+    /// Completes the batches that can be acknowledged. No term check is needed: only a leader has batches that wait,
+    /// and it completes all of them when its term ends.
     /// </summary>
     internal void Committed(LogIndex commitIndex)
     {
-        while (
-            _awaitingCommit.TryPeek(out var produce)
-            && produce.Index <= commitIndex
-            && admission.HasEnoughReplicas(produce.Index)
-        )
+        while (_awaitingWrite.TryPeek(out var produce) && admission.MayAcknowledge(produce, commitIndex))
+        {
+            _awaitingWrite.Dequeue();
+            Timer?.Written(produce);
+            responder.Respond(produce, ProduceStatus.Ok);
+        }
+
+        while (_awaitingCommit.TryPeek(out var produce) && admission.MayAcknowledge(produce, commitIndex))
         {
             _awaitingCommit.Dequeue();
             Timer?.Committed(produce);
@@ -136,10 +141,7 @@ internal sealed class ProduceQueue(
 
         for (var i = _duplicatesAwaitingCommit.Count - 1; i >= 0; i--)
         {
-            if (
-                _duplicatesAwaitingCommit[i].Index > commitIndex
-                || !admission.HasEnoughReplicas(_duplicatesAwaitingCommit[i].Index)
-            )
+            if (!admission.MayAcknowledge(_duplicatesAwaitingCommit[i], commitIndex))
                 continue;
             responder.Respond(_duplicatesAwaitingCommit[i], ProduceStatus.Ok);
             _duplicatesAwaitingCommit.RemoveAt(i);
@@ -189,7 +191,8 @@ internal sealed class ProduceQueue(
     /// </summary>
     internal void RoundEnded()
     {
-        if (admission.MayNeedMoreThanMajority && node.IsLeader)
+        // The local write, or an acknowledgement beyond the majority, does not advance the commit index.
+        if (node.IsLeader)
             Committed(log.CommitIndex);
         Timer?.Fsyncs.RoundEnded(node.AckableIndex, _awaitingCommit.Count > 0 ? _lastAwaitedIndex : null);
         admission.RoundEnded();
@@ -276,6 +279,8 @@ internal sealed class ProduceQueue(
         Timer?.Appended(produce);
         if (produce.Acks == AckLevel.Quorum)
             AwaitCommit(produce);
+        else if (produce.Acks == AckLevel.Leader)
+            _awaitingWrite.Enqueue(produce);
         else
             responder.Respond(produce, ProduceStatus.Ok);
     }
@@ -313,8 +318,7 @@ internal sealed class ProduceQueue(
 
     /// <summary>
     /// Responds to a batch that did not pass the idempotence check. A duplicate gets the original batch's offset and
-    /// timestamp. With acks=all the response waits for the original to commit, because a failover could still lose it
-    /// (KP-9).
+    /// timestamp. The response waits as for the original, which a crash or a failover could still lose (KP-9).
     /// </summary>
     private void RespondToFailedCheck(
         PendingProduce produce,
@@ -346,10 +350,7 @@ internal sealed class ProduceQueue(
                 break;
             case ProducerCheck.Duplicate:
                 produce.MarkDuplicate(original);
-                if (
-                    produce.Acks == AckLevel.Quorum
-                    && (original.Index > log.CommitIndex || !admission.HasEnoughReplicas(original.Index))
-                )
+                if (!admission.MayAcknowledge(produce, log.CommitIndex))
                     _duplicatesAwaitingCommit.Add(produce);
                 else
                     responder.Respond(produce, ProduceStatus.Ok);
@@ -363,6 +364,8 @@ internal sealed class ProduceQueue(
     {
         // Record the rejections: these entries may be truncated before this replica leads again, leaving a sequence gap
         // for later batches.
+        while (_awaitingWrite.TryDequeue(out var produce))
+            responder.Reject(produce, status);
         while (_awaitingCommit.TryDequeue(out var produce))
             responder.Reject(produce, status);
         foreach (var produce in _duplicatesAwaitingCommit)
@@ -375,6 +378,9 @@ internal sealed class ProduceQueue(
     /// </summary>
     private void AwaitNewLeader()
     {
+        // The target of a transfer has the whole log. An error would make the producer write these batches twice.
+        while (_awaitingWrite.TryDequeue(out var produce))
+            responder.Respond(produce, ProduceStatus.Ok);
         while (_awaitingCommit.TryDequeue(out var produce))
             _awaitingNewLeader.Enqueue(produce);
         foreach (var produce in _duplicatesAwaitingCommit)

@@ -16,6 +16,9 @@ internal sealed class ProduceTimer(TimeProvider time, IReplicationObserver obser
         produce.Times = new(time.GetElapsedTime(produce.PostedAt, produce.AppendedAt), TimeSpan.Zero, TimeSpan.Zero);
     }
 
+    internal void Written(PendingProduce produce) =>
+        produce.Times = produce.Times with { Disk = time.GetElapsedTime(produce.AppendedAt) };
+
     internal void Committed(PendingProduce produce)
     {
         var whole = time.GetElapsedTime(produce.AppendedAt);

@@ -16,7 +16,7 @@ namespace RaftLog.Server.KafkaApi.Produce;
 internal sealed class ProduceOperation : Deadline, IProduceObserver
 {
     /// <summary>
-    /// The timeout for an acks=0 or acks=1 append that is delayed by backpressure. Matches clients' usual request
+    /// The timeout for acks=0 or acks=1, which backpressure or the disk can delay. Matches clients' usual request
     /// timeout.
     /// </summary>
     private static readonly TimeSpan AppendTimeout = TimeSpan.FromSeconds(30);

@@ -43,7 +43,7 @@ public class ProduceTests
     }
 
     [Fact]
-    public void Acks_one_is_acknowledged_on_append_and_visible_to_consumers_only_when_committed()
+    public void A_single_replica_acknowledges_acks_one_once_the_record_is_stored_and_readable()
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
@@ -51,9 +51,11 @@ public class ProduceTests
 
         partition.Produce(broker.Batch(), AckLevel.Leader, responses, 0);
 
-        Assert.Equal(ProduceStatus.Ok, responses[0].Status);
+        Assert.False(responses.Has(0));
         Assert.Equal((1L, 0L), (partition.Status.LogEndOffset.Value, partition.Status.HighWatermark.Value));
         Assert.Null(partition.Read(default, 1000, true, false).Batches);
+        broker.Flushes.FlushOne();
+        Assert.Equal((ProduceStatus.Ok, 1L), (responses[0].Status, partition.Status.HighWatermark.Value));
     }
 
     [Fact]
@@ -176,6 +178,7 @@ public class ProduceTests
         partition.Produce(broker.Batch() with { UsesLogAppendTime = true }, AckLevel.Leader, responses, 0);
         broker.Clock.WallOffset = TimeSpan.Zero;
         partition.Produce(broker.Batch() with { UsesLogAppendTime = true }, AckLevel.Leader, responses, 1);
+        broker.Flushes.FlushAll();
 
         Assert.Equal(broker.Clock.GetUtcNow().ToUnixTimeMilliseconds(), responses[1].LogAppendTimeMs);
     }
@@ -192,6 +195,7 @@ public class ProduceTests
         partition.Produce(broker.Batch(1, 7, 0, 2), AckLevel.Leader, responses, 2);
         partition.Produce(broker.Batch(1, 7, 2, 5), AckLevel.Leader, responses, 3);
         partition.Produce(broker.Batch(1, 7, 2, 0), AckLevel.Leader, responses, 4);
+        broker.Flushes.FlushAll();
 
         Assert.Equal(
             [

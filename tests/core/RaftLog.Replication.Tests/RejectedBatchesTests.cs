@@ -30,6 +30,7 @@ public class RejectedBatchesTests
             partition.Produce(broker.Batch(1, 7, 0, sequence: i), AckLevel.Leader, responses, i);
         for (var i = 0; i <= 2; i++)
             partition.Produce(broker.Batch(1, 7, 0, sequence: i), AckLevel.Leader, responses, 3 + i);
+        broker.Flushes.FlushAll();
 
         Assert.All(Enumerable.Range(0, 3), i => Assert.Equal(ProduceStatus.NotLeader, responses[i].Status));
         Assert.Equal([0L, 1, 2], Enumerable.Range(3, 3).Select(i => responses[i].BaseOffset.Value));

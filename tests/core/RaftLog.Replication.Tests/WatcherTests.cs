@@ -58,7 +58,7 @@ public class WatcherTests
         var responses = new RecordingProduceObserver();
         var watcher = new Watcher
         {
-            OnMoved = p => p.Produce(broker.Batch(), AckLevel.Leader, responses, responses.Count),
+            OnMoved = p => p.Produce(broker.Batch(), AckLevel.None, responses, responses.Count),
         };
         partition.Watch(watcher);
 

@@ -262,7 +262,9 @@ public sealed class ReportTests
         cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, 0);
         cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Leader, responses, 1);
 
-        Assert.Equal((ProduceStatus.NotEnoughReplicas, ProduceStatus.Ok), (responses[0].Status, responses[1].Status));
+        Assert.Equal(ProduceStatus.NotEnoughReplicas, responses[0].Status);
+        cluster.RunUntil(() => responses.Has(1), 100, "the response for acks=1");
+        Assert.Equal(ProduceStatus.Ok, responses[1].Status);
         cluster[2].Start();
         cluster.Run(300);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
