@@ -42,9 +42,9 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
     internal long? FirstStaleResponse { get; set; }
 
     /// <summary>
-    /// The time of a response after which the client may hang until it is disconnected; 0 for none. Thread-safe.
+    /// True in the part of a transaction in which the client may hang until it is disconnected. Thread-safe.
     /// </summary>
-    internal long MayHangSince
+    internal bool MayHang
     {
         get => Volatile.Read(ref field);
         set => Volatile.Write(ref field, value);

@@ -130,7 +130,7 @@ internal sealed class ClientConnection
     /// </summary>
     internal void Drain()
     {
-        _isDrainPostponed = MayHang;
+        _isDrainPostponed = Client.MayHang;
         if (_isDrainPostponed)
             return;
         End(ConnectionCloseReason.Drained);
@@ -176,7 +176,7 @@ internal sealed class ClientConnection
             _responses.InFlight == 0
             && HasPassed(
                 Math.Max(Interlocked.Read(ref _lastActivityTimestamp), _responses.LastBusyTimestamp),
-                MayHang ? options.HangTimeout : options.IdleTimeout
+                Client.MayHang ? options.HangTimeout : options.IdleTimeout
             )
         )
         {
@@ -208,9 +208,6 @@ internal sealed class ClientConnection
 
     private ConnectionCloseReason? Reason =>
         Volatile.Read(ref _closeReason) is var end and >= 0 ? (ConnectionCloseReason)end : null;
-
-    /// <summary>True if the client has sent nothing since a response that can leave it hanging.</summary>
-    private bool MayHang => Client.MayHangSince >= Interlocked.Read(ref _lastActivityTimestamp);
 
     private bool IsUnauthenticated => Client.Sasl is { IsAuthenticated: false };
 

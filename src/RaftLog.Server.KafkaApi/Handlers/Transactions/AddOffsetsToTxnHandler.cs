@@ -23,7 +23,6 @@ internal sealed class AddOffsetsToTxnHandler(
     IClusterMetadata cluster,
     GroupCoordinator groups,
     TransactionService transactions,
-    TimeProvider time,
     ILogger logger
 ) : AsyncRequestHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(logger)
 {
@@ -51,9 +50,9 @@ internal sealed class AddOffsetsToTxnHandler(
             return BuildErrorResponse(context, request, response.Error);
 
         // librdkafka now contacts its cached group coordinator. If that broker has left the metadata meanwhile, the
-        // producer waits until any of its connections changes state (librdkafka issue 5511).
-        if (cluster.HasRecentlyOmittedBroker)
-            context.Client.MayHangSince = time.GetTimestamp();
+        // producer waits until any of its connections changes state (librdkafka issue 5511). It can still send
+        // AddPartitionsToTxn meanwhile, so only EndTxn proves that it does not hang.
+        context.Client.MayHang = cluster.HasRecentlyOmittedBroker;
         return new AddOffsetsToTxnResponse();
     }
 

@@ -11,14 +11,15 @@ namespace RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 public sealed class HangingProducerTests
 {
     [Fact]
-    public async Task After_a_restart_only_a_producer_that_is_silent_after_AddOffsetsToTxn_is_disconnected()
+    public async Task After_a_restart_only_a_producer_that_is_silent_between_AddOffsetsToTxn_and_EndTxn_is_disconnected()
     {
         await using var cluster = await TransactionCluster.StartAsync(3);
         await RestartAnotherBrokerAsync(cluster);
 
         using var active = await AddOffsetsAsync(cluster, "active");
-        await active.RoundTripAsync(ApiKey.FindCoordinator, TransactionRequests.Find("active"), 4);
+        await active.RoundTripAsync(ApiKey.EndTxn, TransactionRequests.End("active", new(0, 0), commits: false), 3);
         using var silent = await AddOffsetsAsync(cluster, "silent");
+        await silent.RoundTripAsync(ApiKey.FindCoordinator, TransactionRequests.Find("silent"), 4);
 
         await silent.AssertClosedAsync();
         await active.RoundTripAsync(ApiKey.FindCoordinator, TransactionRequests.Find("active"), 4);
