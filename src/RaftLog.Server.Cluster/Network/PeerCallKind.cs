@@ -99,8 +99,8 @@ internal enum PeerCallKind : byte
     AppendMarkers = 38,
 
     /// <summary>
-    /// Handles a Kafka request on behalf of an admin API caller. Earlier releases reject this call, and the caller gets
-    /// an error.
+    /// Handles a Kafka request on behalf of an admin API caller, or a forwarded OffsetFetch. Earlier releases reject
+    /// this call, and the caller gets an error.
     /// </summary>
     HandleAsClient = 39,
 

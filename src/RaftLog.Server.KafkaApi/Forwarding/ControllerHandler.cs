@@ -55,13 +55,7 @@ internal sealed class ControllerHandler(
     {
         try
         {
-            var header = new RequestHeader
-            {
-                RequestApiKey = context.Api,
-                RequestApiVersion = context.Version,
-                CorrelationId = context.CorrelationId,
-                ClientId = context.ClientId,
-            };
+            var header = context.CopyHeader();
             var isTriedLocally = cluster.IsController;
             if (!isTriedLocally || !await TryLocallyAsync(context, header, request))
                 await ForwardAsync(context, header, request, isTriedLocally);

@@ -1,8 +1,10 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Replication.Time;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Limits;
+using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.CoordinatorRuntime.Shares;
 using RaftLog.Server.CoordinatorRuntime.Transactions;
@@ -26,6 +28,9 @@ internal sealed record HandlerServices
     public required IPartitionLookup Partitions { get; init; }
 
     public Leadership Leadership => new(Cluster, Partitions);
+
+    /// <summary>Calls other brokers. By default there are none.</summary>
+    public IPeerCalls Peers { get; init; } = new NoPeerCalls();
 
     public required IAuthorizer Authorizer { get; init; }
 

@@ -96,6 +96,19 @@ internal sealed class RequestContext(
     /// <summary>True if no further request is read until this request completes.</summary>
     internal bool IsExclusive { get; set; }
 
+    /// <summary>False for a request that this broker runs for itself or for another broker.</summary>
+    internal bool HasConnection => queue is not ConnectionlessResponseQueue;
+
+    /// <summary>Returns a header with which the request can run again, here or on another broker.</summary>
+    internal RequestHeader CopyHeader() =>
+        new()
+        {
+            RequestApiKey = Api,
+            RequestApiVersion = Version,
+            CorrelationId = CorrelationId,
+            ClientId = ClientId,
+        };
+
     /// <summary>Records an error for metrics. Only the first is kept.</summary>
     internal void RecordError(ErrorCode error)
     {

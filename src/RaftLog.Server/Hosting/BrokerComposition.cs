@@ -211,6 +211,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         {
             Cluster = cluster,
             Partitions = node.Partitions,
+            Peers = node.PeerCalls,
             Authorizer = authorizer,
             SubjectIds = CreateSchemaRegistry(node, coordinators, authorizer, audit, metrics.SchemaRegistry, loggers),
             SchemaRegistryUrl = Registry?.Url,

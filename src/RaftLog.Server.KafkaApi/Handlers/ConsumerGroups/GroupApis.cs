@@ -1,4 +1,5 @@
 using RaftLog.Protocol;
+using RaftLog.Server.KafkaApi.Forwarding;
 using RaftLog.Server.KafkaApi.Requests;
 using static RaftLog.Protocol.AclOperation;
 using static RaftLog.Server.KafkaApi.Requests.ServedApi;
@@ -78,7 +79,15 @@ internal static class GroupApis
             ),
             Concurrent(
                 ApiKey.OffsetFetch,
-                new OffsetFetchHandler(authorizer, cluster, groups),
+                new OffsetFetchForwarder(
+                    new OffsetFetchHandler(authorizer, cluster, groups),
+                    cluster,
+                    services.Leadership,
+                    groups,
+                    services.Peers,
+                    services.Time,
+                    services.Logger
+                ),
                 OnGroup(Describe),
                 OnTopic(Describe)
             ),

@@ -13,7 +13,7 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 /// v2 adds requests for all topics, and group-level errors; v5 adds leader epochs; v6 is flexible; v7 adds
 /// require_stable (KIP-447); v8 adds multiple groups; v9 adds member epochs (KIP-848); v10 adds topic ids. In v1 a
 /// group error is set on every partition, because those clients treat an empty response as "no offset" (KP-66).
-/// Divergences from Kafka: none.
+/// Divergences from Kafka: <c>OffsetFetchForwarder</c> wraps this handler.
 /// </remarks>
 internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadata cluster, GroupCoordinator coordinator)
     : RequestHandler<OffsetFetchRequest, OffsetFetchResponse>

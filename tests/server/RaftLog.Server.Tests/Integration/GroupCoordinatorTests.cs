@@ -32,10 +32,29 @@ public sealed class GroupCoordinatorTests
             ErrorCode.None,
             await rejected.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken)
         );
-        await BrokerCluster.EventuallyAsync(async () =>
-            (await FetchAsync(cluster[before])).Error == ErrorCode.NotCoordinator
-        );
+        Assert.Equal((ErrorCode.None, 3), await FetchAsync(cluster[before]));
         Assert.Equal((ErrorCode.None, 3), await FetchAtCoordinatorAsync(cluster));
+    }
+
+    [Fact]
+    public async Task OffsetFetch_succeeds_at_every_broker_while_the_coordinator_moves()
+    {
+        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
+        await cluster.CreateAsync("orders", 1);
+        await CommitAtCoordinatorAsync(cluster, 1);
+        var before = await CoordinatorAsync(cluster);
+
+        var drain = cluster[before].Node.Host.DrainAsync(BrokerCluster.WaitTimeout);
+        var isLastRound = false;
+        while (!isLastRound)
+        {
+            isLastRound = drain.IsCompleted;
+            foreach (var broker in cluster.Brokers)
+                Assert.Equal((ErrorCode.None, 1), await FetchAsync(broker));
+        }
+
+        Assert.Equal(0, await drain);
+        Assert.Equal(ErrorCode.NotCoordinator, await CommitAsync(cluster[before], 2));
     }
 
     [Fact]
