@@ -15,6 +15,9 @@ public sealed class ListenerOAuthOptions
     /// <summary>Additional accepted audiences. A token must match at least one configured audience.</summary>
     public List<string> Audiences { get; set; } = [];
 
+    /// <summary>The claim that holds the audience. Amazon Cognito's access tokens have only <c>client_id</c>.</summary>
+    public string AudienceClaim { get; set; } = "aud";
+
     /// <summary>
     /// A file with the issuer's public keys, as a JWK set. Without this and <see cref="JwksUrl"/>, OpenID Connect
     /// discovery finds the keys.
@@ -39,6 +42,9 @@ public sealed class ListenerOAuthOptions
         get => JwksUrl;
         set => JwksUrl = value;
     }
+
+    /// <summary>A file with a bearer token for the discovery and JWKS requests. It is read for each request.</summary>
+    public string? JwksTokenFile { get; set; }
 
     /// <summary>The claim that holds the user's name.</summary>
     public string NameClaim { get; set; } = "sub";

@@ -112,7 +112,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
             StatusCodes.Status401Unauthorized => "authentication required\n",
             StatusCodes.Status403Forbidden =>
                 "not authorized: reading requires Describe on the cluster, and changes require Alter\n",
-            _ => "starting: authentication is unavailable until the broker has loaded its metadata\n",
+            _ => "starting: authentication is unavailable until the broker has loaded its metadata and signing keys\n",
         };
 
     private async Task<int> CheckAccessAsync(HttpContext context)
@@ -140,15 +140,17 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
         List<string> reasons = token is null ? [] : ["its token does not match admin.tokenFile"];
         if (BearerTokens is not null)
         {
-            var (user, problem) = await BearerTokens.AuthenticateAsync(presented);
-            if (user is not null)
+            var verdict = await BearerTokens.AuthenticateAsync(presented);
+            if (verdict.IsPostponed)
+                return Credential.NotReady;
+            if (verdict.User is { } user)
             {
                 client.Principal = ClientIdentity.UserPrefix + user;
                 _users?.Authentication.Audit?.Authenticated(client, SaslMechanisms.OAuthBearer);
                 return Credential.OidcToken;
             }
 
-            reasons.Add(problem);
+            reasons.Add(verdict.Problem);
         }
 
         var reason =

@@ -59,6 +59,12 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
                 throw Forbidden(
                     "The token in admin.tokenFile grants access to metrics and health only. Authenticate as a user."
                 );
+            case Credential.NotReady:
+                throw new ApiException(
+                    StatusCodes.Status503ServiceUnavailable,
+                    ErrorCode.BrokerNotAvailable,
+                    "The broker has not loaded the token's signing key yet. Try again."
+                );
             case Credential.InvalidToken:
                 context.Response.Headers.WWWAuthenticate = BearerTokens.Challenge;
                 throw Unauthenticated(

@@ -38,19 +38,22 @@ internal sealed class BearerTokens : IDisposable
         return shared.Count == 0 ? null : new BearerTokens(shared, owned: null);
     }
 
-    /// <summary>Returns the token's user, or else the reasons for rejecting the token.</summary>
-    internal async Task<(string? User, string Problem)> AuthenticateAsync(string token)
+    /// <summary>Returns the first verdict that accepts the token, or else the reasons of all.</summary>
+    internal async Task<TokenVerdict> AuthenticateAsync(string token)
     {
-        List<string> problems = [];
+        List<TokenVerdict> verdicts = [];
         foreach (var validator in _validators)
         {
-            var (user, _, problem) = await validator.AuthenticateAsync(token);
-            if (user is not null)
-                return (user, "");
-            problems.Add(problem);
+            var verdict = await validator.AuthenticateAsync(token);
+            if (verdict.User is not null)
+                return verdict;
+            verdicts.Add(verdict);
         }
 
-        return (null, string.Join(", or ", problems.Distinct()));
+        return new(null, TimeSpan.Zero, string.Join(", or ", verdicts.Select(static each => each.Problem).Distinct()))
+        {
+            IsPostponed = verdicts.Exists(static each => each.IsPostponed),
+        };
     }
 
     public void Dispose() => _owned?.Dispose();

@@ -9,7 +9,7 @@ internal enum Credential
 
     InvalidToken,
 
-    /// <summary>A password, presented before the broker has loaded its users.</summary>
+    /// <summary>A password or a token, presented before the broker has loaded its users or the signing key.</summary>
     NotReady,
 
     /// <summary>The token in <c>admin.tokenFile</c>, which has no principal.</summary>

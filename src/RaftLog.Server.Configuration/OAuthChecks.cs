@@ -29,6 +29,7 @@ internal static class OAuthChecks
             ("audiences", oauth.Audiences.Count > 0, false),
             ("jwksFile", oauth.JwksFile is not null, oauth.JwksUrl is null && !isDiscovered),
             ("jwksUrl", oauth.JwksUrl is not null, false),
+            ("jwksTokenFile", oauth.JwksTokenFile is not null, false),
         ];
         foreach (var (key, isSet, isRequired) in keys)
         {
@@ -41,6 +42,8 @@ internal static class OAuthChecks
 
         if (isUsed && oauth.JwksUrl is not null && oauth.JwksFile is not null)
             errors.Add($"{path}.jwksUrl", $"conflicts with {path}.jwksFile; set only one of them");
+        if (isUsed && oauth.JwksTokenFile is not null && oauth.JwksFile is not null)
+            errors.Add($"{path}.jwksTokenFile", $"has no effect, because the keys come from {path}.jwksFile");
         if (oauth.JwksUrl is { } url && !KeyUrl.IsSafe(url))
             errors.Add(
                 $"{path}.jwksUrl",

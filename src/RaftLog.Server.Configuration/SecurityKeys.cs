@@ -143,6 +143,12 @@ internal static class SecurityKeys
                 o => o.Audiences,
                 "Several audiences, beside or instead of `audience`. A token must name one of them."
             ),
+            ClaimKey(
+                "audienceClaim",
+                o => o.AudienceClaim,
+                (o, v) => o.AudienceClaim = v,
+                "The claim that holds the audience. Use `client_id` for Amazon Cognito's access tokens."
+            ),
             Keys<ListenerOAuthOptions>.TextKey(
                 "jwksFile",
                 "a file",
@@ -159,13 +165,14 @@ internal static class SecurityKeys
                 "The issuer's `jwks_uri`, instead of `jwksFile`. `https`, or `http` on this machine.",
                 alias: "keysUrl"
             ),
-            new ValueKey<ListenerOAuthOptions, string>(
-                "nameClaim",
-                new Text("a claim"),
-                o => o.NameClaim,
-                (o, v) => o.NameClaim = v,
-                "The claim that holds the user's name."
+            Keys<ListenerOAuthOptions>.TextKey(
+                "jwksTokenFile",
+                "a file",
+                o => o.JwksTokenFile,
+                (o, v) => o.JwksTokenFile = v,
+                "A file with a bearer token for the discovery and JWKS requests, which Kubernetes' own issuer requires. It is read for each request."
             ),
+            ClaimKey("nameClaim", o => o.NameClaim, (o, v) => o.NameClaim = v, "The claim that holds the user's name."),
             new ValueKey<ListenerOAuthOptions, TimeSpan>(
                 "clockSkew",
                 new Duration(TimeSpan.Zero, TimeSpan.FromMinutes(10)),
@@ -174,4 +181,11 @@ internal static class SecurityKeys
                 "The tolerated clock skew between the issuer and the broker."
             )
         );
+
+    private static ValueKey<ListenerOAuthOptions, string> ClaimKey(
+        string name,
+        Func<ListenerOAuthOptions, string> get,
+        Action<ListenerOAuthOptions, string> set,
+        string doc
+    ) => new(name, new Text("a claim"), get, set, doc);
 }

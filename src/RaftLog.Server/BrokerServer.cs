@@ -233,7 +233,9 @@ public sealed class BrokerServer : IAsyncDisposable
         try
         {
             await node.ConnectAsync(cancellationToken);
-            var endpoints = await (await endpointsTask).BindAsync(node.Network, cancellationToken);
+            var unbound = await endpointsTask;
+            node.ListenersWithoutKeys = unbound.ListenersWithoutKeys;
+            var endpoints = await unbound.BindAsync(node.Network, cancellationToken);
             node.Limits.Report(node.Logger);
             try
             {

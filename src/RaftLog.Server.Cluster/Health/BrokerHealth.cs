@@ -56,6 +56,7 @@ internal sealed class BrokerHealth : IBrokerHealth
             ),
             IsolationCheck.Run(node, member),
             DiskLatency(node.Host.Disk.Report),
+            .. SigningKeysProblem(node) is { } problem ? (HealthCheck[])[new("signingKeys", false, problem)] : [],
             .. Tiering(node, member),
             // These checks do not affect readiness: one failed partition must not take the others out of service, or
             // block an orchestrator forever.
@@ -64,6 +65,12 @@ internal sealed class BrokerHealth : IBrokerHealth
             .. node.ExpiredCertificates is [_, ..] expired ? (HealthCheck[])[Certificates(expired)] : [],
         ];
     }
+
+    /// <summary>Returns the reason that clients with tokens cannot authenticate here, or null.</summary>
+    internal static string? SigningKeysProblem(BrokerNode node) =>
+        node.ListenersWithoutKeys() is [_, ..] listeners
+            ? $"listener {Phrases.List(listeners)} has no OAuth signing keys (JWKS); the broker's log has the reason"
+            : null;
 
     public IReadOnlyList<string> ReasonsAgainstRestart()
     {

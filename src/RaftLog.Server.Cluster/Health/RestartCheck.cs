@@ -62,6 +62,7 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
         return
         [
             .. PeerCertificate(),
+            .. BrokerHealth.SigningKeysProblem(node) is { } problem ? [problem] : Array.Empty<string>(),
             .. leaderless.Count > 0
                 ? [$"without a leader: {ReplicaHealthSnapshot.FormatNames(leaderless)}"]
                 : Array.Empty<string>(),

@@ -108,6 +108,9 @@ internal sealed class BrokerNode
     internal List<string> ExpiredCertificates =>
         [.. from each in _certificates.Expiries where each.At <= Time.GetUtcNow() orderby each.At select each.Section];
 
+    /// <summary>Returns the listeners that offer OAUTHBEARER, but have no signing keys. Set at startup.</summary>
+    internal Func<List<string>> ListenersWithoutKeys { get; set; } = static () => [];
+
     /// <inheritdoc cref="NodeDependencies.OwnsProcess"/>
     internal bool OwnsProcess { get; }
 

@@ -56,7 +56,7 @@ internal sealed class SaslAuthenticateHandler(ILogger logger)
             context.CloseReason = ConnectionCloseReason.LoginFailed;
 
         // A raw token cannot carry an error, so close the connection. The response below is then dropped.
-        if (context.IsRawToken && response.Error != ErrorCode.None)
+        if (response.IsTemporary || (context.IsRawToken && response.Error != ErrorCode.None))
             context.CloseConnection();
         return new SaslAuthenticateResponse
         {

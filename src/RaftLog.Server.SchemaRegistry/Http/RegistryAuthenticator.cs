@@ -83,7 +83,12 @@ internal sealed class RegistryAuthenticator(IClientTls? tls, SaslListenerSetting
             context.RequestAborted
         );
         exchange.SelectMechanism(mechanism, 1);
-        await Task.Run(() => exchange.AuthenticateAsync(Encoding.UTF8.GetBytes(token)));
+        var response = await Task.Run(() => exchange.AuthenticateAsync(Encoding.UTF8.GetBytes(token)));
+        if (response.IsTemporary)
+            throw new RegistryException(
+                RegistryError.Unavailable,
+                "The broker has not loaded the token's signing key yet. Try again."
+            );
         return client.Principal != ClientIdentity.Anonymous
             ? client
             : throw new RegistryException(RegistryError.Unauthenticated, "Unauthorized. The credentials are invalid.");

@@ -7,9 +7,13 @@ namespace RaftLog.Server.Security.Authentication;
 /// may change.
 /// </summary>
 /// <param name="issuer">A <see cref="KeyUrl.IsSafe">safe</see> address.</param>
-internal sealed class DiscoveredKeys(string issuer) : IKeySource
+/// <param name="tokenFile">See <see cref="KeyUrl"/>.</param>
+internal sealed class DiscoveredKeys(string issuer, string? tokenFile = null) : IKeySource
 {
-    private readonly KeyUrl _configuration = new(new Uri(issuer.TrimEnd('/') + "/.well-known/openid-configuration"));
+    private readonly KeyUrl _configuration = new(
+        new Uri(issuer.TrimEnd('/') + "/.well-known/openid-configuration"),
+        tokenFile
+    );
 
     public string Name => _configuration.Name;
 
@@ -34,7 +38,7 @@ internal sealed class DiscoveredKeys(string issuer) : IKeySource
             throw new InvalidDataException(
                 "its jwks_uri is missing, or is not a remote https address; set oauth.jwksUrl"
             );
-        return await new KeyUrl(new Uri(url)).ReadAsync(cancellationToken);
+        return await new KeyUrl(new Uri(url), tokenFile).ReadAsync(cancellationToken);
     }
 
     private static string? TextOf(JsonDocument document, string name) =>

@@ -1,3 +1,4 @@
+using System.Net;
 using RaftLog.Primitives;
 
 namespace RaftLog.Server.Security.Authentication;
@@ -34,7 +35,9 @@ internal sealed class KeyFile(string path) : IKeySource
 }
 
 /// <summary>The issuer's JWKS URL.</summary>
-internal sealed class KeyUrl(Uri url) : IKeySource
+/// <param name="url">A <see cref="IsSafe">safe</see> address.</param>
+/// <param name="tokenFile">A file with a bearer token, which is read for each request; null to send none.</param>
+internal sealed class KeyUrl(Uri url, string? tokenFile = null) : IKeySource
 {
     private const int BytesMax = 1 << 20;
 
@@ -73,9 +76,31 @@ internal sealed class KeyUrl(Uri url) : IKeySource
             MaxResponseContentBufferSize = BytesMax,
         };
         client.DefaultRequestHeaders.UserAgent.ParseAdd("RaftLog"); // some firewalls reject requests without one
+        if (tokenFile is not null)
+            client.DefaultRequestHeaders.Authorization = new(
+                "Bearer",
+                await ReadTokenAsync(tokenFile, cancellationToken)
+            );
         using var response = await client.GetAsync(url, cancellationToken);
-        return response.IsSuccessStatusCode
-            ? await response.Content.ReadAsStringAsync(cancellationToken)
-            : throw new HttpRequestException($"the server returned HTTP {(int)response.StatusCode}");
+        if (!response.IsSuccessStatusCode)
+        {
+            var advice = response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
+                ? "; if the issuer requires authentication, oauth.jwksTokenFile must name a file with a valid token"
+                : "";
+            throw new HttpRequestException($"the server returned HTTP {(int)response.StatusCode}{advice}");
+        }
+
+        // JSON is UTF-8, whatever charset the response names (RFC 8259 §11).
+        using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));
+        return await reader.ReadToEndAsync(cancellationToken);
+    }
+
+    /// <summary>Checks the token here, because the header's own error would put the token into the log.</summary>
+    private static async Task<string> ReadTokenAsync(string path, CancellationToken cancellationToken)
+    {
+        var token = (await File.ReadAllTextAsync(path, cancellationToken)).Trim();
+        return token.Length > 0 && !token.AsSpan().ContainsAnyExceptInRange('!', '~')
+            ? token
+            : throw new InvalidDataException($"{path} (oauth.jwksTokenFile) must contain only a bearer token");
     }
 }

@@ -33,4 +33,8 @@ internal readonly record struct SaslStep(byte[] Token, string? User = null, Sasl
 /// The attempted user. Null if that user does not exist, because people sometimes enter a password as the user name,
 /// and it must not be logged.
 /// </param>
-internal sealed record SaslFailure(string Reason, string? Text = null, string? User = null);
+internal sealed record SaslFailure(string Reason, string? Text = null, string? User = null)
+{
+    /// <summary>True if the broker cannot check the credential yet, so the client should try again.</summary>
+    internal bool IsTemporary { get; init; }
+}

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.Tokens;
 
@@ -10,6 +11,9 @@ namespace RaftLog.Server.Security.Authentication;
 /// </summary>
 internal sealed class IssuerKeys : IDisposable
 {
+    /// <summary>The refresh interval while there are no keys, and so no client can authenticate.</summary>
+    internal static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+
     private readonly IKeySource _source;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -18,7 +22,7 @@ internal sealed class IssuerKeys : IDisposable
     private IReadOnlyList<SecurityKey> _keys = [];
     private string? _text;
     private string? _problem;
-    private Task _reading = Task.CompletedTask;
+    private Task<bool> _reading = Task.FromResult(false);
     private long? _readTimestamp;
     private ITimer? _timer;
 
@@ -33,30 +37,14 @@ internal sealed class IssuerKeys : IDisposable
     /// </summary>
     internal void StartRefreshing()
     {
-        // self is not null: the timer's state is this object.
-        _timer ??= _time.CreateTimer(
-            static self => _ = ((IssuerKeys)self!).RefreshAsync(),
-            this,
-            _source.RefreshInterval,
-            _source.RefreshInterval
-        );
+        _timer ??= _time.CreateTimer(_ => RefreshIfDue(), null, RetryInterval, RetryInterval);
         if (Current.Count == 0)
-            _ = RefreshAsync();
+            RefreshIfDue();
     }
 
     /// <summary>Refreshes the keys. Rate-limited, so that clients cannot make the broker flood the issuer.</summary>
-    /// <returns>A task that completes when the refresh has succeeded or failed.</returns>
-    internal Task RefreshAsync()
-    {
-        lock (_lock)
-        {
-            var isTooSoon = _readTimestamp is { } last && _time.GetElapsedTime(last) < _source.RefreshIntervalMin;
-            if (!_reading.IsCompleted || isTooSoon || _stopping.IsCancellationRequested)
-                return _reading;
-            _readTimestamp = _time.GetTimestamp();
-            return _reading = Task.Run(ReadAsync);
-        }
-    }
+    /// <returns>True if the issuer has just returned its keys, so that any other key is not the issuer's.</returns>
+    internal Task<bool> RefreshAsync() => RefreshAsync(_source.RefreshIntervalMin);
 
     public void Dispose()
     {
@@ -64,7 +52,25 @@ internal sealed class IssuerKeys : IDisposable
         _stopping.Cancel();
     }
 
-    private async Task ReadAsync()
+    private void RefreshIfDue() => _ = RefreshAsync(_source.RefreshInterval);
+
+    private Task<bool> RefreshAsync(TimeSpan interval)
+    {
+        lock (_lock)
+        {
+            if (!_reading.IsCompleted)
+                return _reading;
+            var isTooSoon =
+                _readTimestamp is { } last
+                && _time.GetElapsedTime(last) < (Current.Count == 0 ? RetryInterval : interval);
+            if (isTooSoon || _stopping.IsCancellationRequested)
+                return Task.FromResult(false);
+            _readTimestamp = _time.GetTimestamp();
+            return _reading = Task.Run(ReadAsync);
+        }
+    }
+
+    private async Task<bool> ReadAsync()
     {
         try
         {
@@ -72,17 +78,19 @@ internal sealed class IssuerKeys : IDisposable
             if (text != _text)
                 Load(text, mayBeEmpty: true);
             _problem = null;
+            return true;
         }
         catch (Exception e)
         {
             // On any failure, keep the known keys and retry at the next refresh.
             if (_stopping.IsCancellationRequested || _problem == e.Message)
-                return;
+                return false;
             if (Current.Count == 0)
                 AuthenticationLog.KeysMissing(_logger, _source.Name, e.Message);
             else if (_problem is null)
                 AuthenticationLog.KeysNotRenewed(_logger, _source.Name, e.Message);
             _problem = e.Message;
+            return false;
         }
     }
 
@@ -104,11 +112,12 @@ internal sealed class IssuerKeys : IDisposable
         try
         {
             // Require a "keys" array. The library would parse any JSON object, even an error response, as an empty set.
-            using var json = JsonDocument.Parse(text);
-            _ = json.RootElement.GetProperty("keys").GetArrayLength();
-            var set = new JsonWebKeySet(text);
-            foreach (var key in set.Keys.Where(static key => !IsForSignatures(key)).ToList())
-                set.Keys.Remove(key);
+            var set = new JsonWebKeySet();
+            foreach (var node in JsonNode.Parse(text)?["keys"]?.AsArray() ?? throw new JsonException())
+            {
+                if (node is JsonObject members && KeyOf(members) is var key && IsForSignatures(key))
+                    set.Keys.Add(key);
+            }
 
             // Never trust symmetric keys: any party that can verify a token could also forge one.
             return [.. set.GetSigningKeys().Where(static key => key is not SymmetricSecurityKey)];
@@ -117,6 +126,14 @@ internal sealed class IssuerKeys : IDisposable
         {
             throw new ArgumentException("the content is not a JWK set", e);
         }
+    }
+
+    /// <summary>Some issuers write null for an absent member, which the library rejects.</summary>
+    private static JsonWebKey KeyOf(JsonObject members)
+    {
+        foreach (var (name, _) in members.Where(static member => member.Value is null).ToList())
+            members.Remove(name);
+        return new JsonWebKey(members.ToJsonString());
     }
 
     /// <summary>

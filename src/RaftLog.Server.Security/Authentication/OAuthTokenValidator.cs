@@ -36,6 +36,8 @@ internal sealed class OAuthTokenValidator : IDisposable
 
     private OAuthTokenValidator(ListenerOAuthOptions options, IssuerKeys keys) => (_options, _keys) = (options, keys);
 
+    internal bool HasKeys => _keys.Current.Count > 0;
+
     /// <summary>
     /// Loads the issuer's keys and refreshes them until disposal. Keys from a URL load in the background; no token is
     /// accepted until they arrive.
@@ -53,10 +55,10 @@ internal sealed class OAuthTokenValidator : IDisposable
     )
     {
         if (options.JwksUrl is { } url)
-            return Of(options, new KeyUrl(new Uri(url)), null, time, logger);
+            return Of(options, new KeyUrl(new Uri(url), options.JwksTokenFile), null, time, logger);
         // Issuer is not null: the options were validated at startup.
         if (options.JwksFile is not { } file)
-            return Of(options, new DiscoveredKeys(options.Issuer!), null, time, logger);
+            return Of(options, new DiscoveredKeys(options.Issuer!, options.JwksTokenFile), null, time, logger);
         try
         {
             return Of(options, new KeyFile(file), SecretFile.Read($"{section}.jwksFile", file), time, logger);
@@ -86,20 +88,22 @@ internal sealed class OAuthTokenValidator : IDisposable
 
     public void Dispose() => _keys.Dispose();
 
-    /// <summary>Validates a token. Returns its user and remaining lifetime, or the reason for rejecting it.</summary>
-    internal async Task<(string? User, TimeSpan Lifetime, string Problem)> AuthenticateAsync(string token)
+    internal async Task<TokenVerdict> AuthenticateAsync(string token)
     {
         var known = _keys.Current;
         var result = await ValidateAsync(token, known);
+        var areKeysFresh = false;
         if (result.Exception is SecurityTokenInvalidSignatureException || known.Count == 0)
         {
-            await _keys.RefreshAsync();
+            areKeysFresh = await _keys.RefreshAsync();
             if (!ReferenceEquals(known, _keys.Current))
-                result = await ValidateAsync(token, _keys.Current);
+                result = await ValidateAsync(token, known = _keys.Current);
         }
 
-        if (_keys.Current.Count == 0)
-            return Reject("the issuer's signing keys (JWKS) are not loaded yet");
+        if (known.Count == 0)
+            return Postpone("the issuer's signing keys (JWKS) are not loaded yet");
+        if (!areKeysFresh && MayHaveNewKey(result, token))
+            return Postpone("its token names a signing key that this broker has not loaded yet");
         if (!result.IsValid)
             return Reject(HasUnknownAlgorithm(token) ? AlgorithmProblem : ProblemOf(result.Exception, token));
         var read = (JsonWebToken)result.SecurityToken;
@@ -107,15 +111,44 @@ internal sealed class OAuthTokenValidator : IDisposable
         // Reject any token with a "crit" header, because the broker supports no JWS extensions (RFC 7515 §4.1.11).
         if (read.TryGetHeaderValue<object>("crit", out _))
             return Reject("its token has a critical header, which is not supported");
+        if (!read.Claims.Any(IsOwnAudience))
+            return Reject(AudienceProblem(read));
         var names = read.Claims.Where(claim => claim.Type == _options.NameClaim).ToList();
         if (names is not [{ ValueType: ClaimValueTypes.String, Value: { Length: > 0 } name }])
             return Reject($"its token has no name in the claim {_options.NameClaim}");
         var left = read.ValidTo - DateTime.UtcNow;
-        return (name, left > ShortestLifetime ? left : ShortestLifetime, "");
+        return new(name, left > ShortestLifetime ? left : ShortestLifetime, "");
     }
 
-    private static (string? User, TimeSpan Lifetime, string Problem) Reject(string problem) =>
-        (null, TimeSpan.Zero, problem);
+    private static TokenVerdict Reject(string problem) => new(null, TimeSpan.Zero, problem);
+
+    private static TokenVerdict Postpone(string problem) => Reject(problem) with { IsPostponed = true };
+
+    /// <summary>True if the token claims to be the issuer's, and names a key that a rotation may have added.</summary>
+    private bool MayHaveNewKey(TokenValidationResult result, string token) =>
+        result.Exception is SecurityTokenSignatureKeyNotFoundException
+        && !HasUnknownAlgorithm(token)
+        && new JsonWebToken(token).Issuer == _options.Issuer;
+
+    /// <summary>Ignores a trailing slash, as the JWT library does for <c>aud</c>.</summary>
+    private bool IsOwnAudience(Claim claim) =>
+        claim.Type == _options.AudienceClaim
+        && _options
+            .Audiences.Append(_options.Audience)
+            .Any(own =>
+                own is { Length: > 0 } && (claim.Value == own || claim.Value == own + "/" || claim.Value + "/" == own)
+            );
+
+    private string AudienceProblem(JsonWebToken token)
+    {
+        var audiences = string.Join(
+            ", ",
+            token.Claims.Where(claim => claim.Type == _options.AudienceClaim).Select(static claim => claim.Value)
+        );
+        return audiences.Length == 0
+            ? $"its token has no audience in the claim {_options.AudienceClaim}; oauth.audienceClaim selects another claim"
+            : $"its token is for another audience: '{LoggedId.Of(audiences)}' differs from oauth.audience (its issuer is '{LoggedId.Of(token.Issuer)}')";
+    }
 
     private static bool HasUnknownAlgorithm(string token)
     {
@@ -135,15 +168,16 @@ internal sealed class OAuthTokenValidator : IDisposable
             new TokenValidationParameters
             {
                 ValidIssuer = _options.Issuer,
-                ValidAudience = _options.Audience,
-                ValidAudiences = _options.Audiences,
+#pragma warning disable CA5404 // AuthenticateAsync checks the audience, whose claim is configurable.
+                ValidateAudience = false,
+#pragma warning restore CA5404
                 IssuerSigningKeys = keys,
                 ValidAlgorithms = Algorithms,
                 ClockSkew = _options.ClockSkew,
             }
         );
 
-    /// <summary>Issuer and audience are validated after the signature, so the quoted claims are authentic.</summary>
+    /// <summary>The issuer is validated after the signature, so the quoted claim is authentic.</summary>
     private static string ProblemOf(Exception? exception, string token) =>
         exception switch
         {
@@ -151,10 +185,21 @@ internal sealed class OAuthTokenValidator : IDisposable
             SecurityTokenNotYetValidException => "its token is not valid yet",
             SecurityTokenInvalidIssuerException =>
                 $"its token is from another issuer: '{LoggedId.Of(new JsonWebToken(token).Issuer)}' differs from oauth.issuer",
-            SecurityTokenInvalidAudienceException =>
-                $"its token is for another audience: '{LoggedId.Of(string.Join(", ", new JsonWebToken(token).Audiences))}' differs from oauth.audience (its issuer is '{LoggedId.Of(new JsonWebToken(token).Issuer)}')",
             SecurityTokenInvalidAlgorithmException => AlgorithmProblem,
             SecurityTokenInvalidSignatureException => "its token is not signed by a key of the issuer",
             _ => "its token is not valid",
         };
+}
+
+/// <summary>The result of validating a token.</summary>
+/// <param name="User">The token's user; null unless the token is accepted.</param>
+/// <param name="Lifetime">The remaining lifetime of an accepted token.</param>
+/// <param name="Problem">The reason that the token is not accepted.</param>
+internal readonly record struct TokenVerdict(string? User, TimeSpan Lifetime, string Problem)
+{
+    /// <summary>
+    /// True if the broker lacks the key to judge the token. The client must not be told that its token is invalid,
+    /// which Java's client treats as fatal.
+    /// </summary>
+    internal bool IsPostponed { get; init; }
 }

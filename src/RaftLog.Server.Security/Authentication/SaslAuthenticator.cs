@@ -132,6 +132,12 @@ internal sealed class SaslAuthenticator(
             ?? (
                 _user is not null && step.User is not null && step.User != _user ? ChangedUser(_user, step.User) : null
             );
+        if (failure is { IsTemporary: true })
+        {
+            Fail(ErrorCode.NetworkException, failure);
+            return new(ErrorCode.NetworkException, null, [], true) { IsTemporary = true };
+        }
+
         if (failure is not null)
         {
             if (!_hasFailed)
@@ -222,4 +228,7 @@ internal sealed record SaslTokenResponse(ErrorCode Error, string? Message, byte[
 {
     /// <summary>The milliseconds until the client must re-authenticate; 0 for never.</summary>
     internal long SessionLifetimeMs { get; init; }
+
+    /// <summary>True to disconnect without a response. Clients retry after that, but not after an error.</summary>
+    internal bool IsTemporary { get; init; }
 }

@@ -133,6 +133,13 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     /// <summary>Faults to inject into client requests, or null for none.</summary>
     internal IRequestFaults? RequestFaults { get; init; }
 
+    internal List<string> ListenersWithoutKeys() =>
+        [
+            .. _options
+                .Listeners.Where((_, i) => _sasl[i]?.Tokens is { HasKeys: false })
+                .Select(static each => each.Name),
+        ];
+
     /// <summary>Binds every address and transfers ownership of the server to the result.</summary>
     /// <param name="network">The peer network; null for a standalone broker.</param>
     /// <param name="cancellationToken">Ends the wait.</param>

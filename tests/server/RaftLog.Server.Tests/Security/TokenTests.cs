@@ -261,6 +261,98 @@ public sealed class TokenTests : IDisposable
         Assert.Single(_bench.Log.Lines, static line => line.Contains("remain in use", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_broker_without_keys_gives_no_verdict_and_asks_again_every_second()
+    {
+        var source = new Source();
+        using var rules = OAuthTokenValidator.Of(Options(), source, null, _bench.Time, _bench.Log.CreateLogger("keys"));
+        Assert.True((await rules.AuthenticateAsync(Token())).IsPostponed);
+
+        source.Text = KeysOf(Key);
+        _bench.Time.Advance(IssuerKeys.RetryInterval);
+
+        await Waiting.UntilAsync(() => rules.HasKeys);
+        Assert.Equal("alice", (await rules.AuthenticateAsync(Token())).User);
+    }
+
+    [Fact]
+    public async Task An_unknown_key_id_is_invalid_only_if_the_issuer_has_just_confirmed_its_keys()
+    {
+        var source = new Source
+        {
+            Text = KeysOf(OtherKey).Replace("\"kid\":\"1\"", "\"kid\":\"0\"", StringComparison.Ordinal),
+        };
+        using var rules = OAuthTokenValidator.Of(
+            Options(),
+            source,
+            source.Text,
+            _bench.Time,
+            _bench.Log.CreateLogger("keys")
+        );
+
+        var confirmed = await rules.AuthenticateAsync(Token());
+        source.Text = KeysOf(Key);
+        var beforeRefresh = await rules.AuthenticateAsync(Token());
+        var foreign = await rules.AuthenticateAsync(Token("https://other.test"));
+        _bench.Time.Advance(source.RefreshIntervalMin);
+
+        Assert.Equal((null, false), (confirmed.User, confirmed.IsPostponed));
+        Assert.Equal((null, true), (beforeRefresh.User, beforeRefresh.IsPostponed));
+        Assert.Equal((null, false), (foreign.User, foreign.IsPostponed));
+        Assert.Equal("alice", (await rules.AuthenticateAsync(Token())).User);
+    }
+
+    [Fact]
+    public async Task The_audience_comes_from_the_configured_claim()
+    {
+        WriteKeys(Key);
+        var options = Options();
+        options.AudienceClaim = "client_id";
+        using var rules = Open(options);
+
+        Assert.Equal(
+            "alice",
+            (await rules.AuthenticateAsync(Token(audience: "", more: "\"client_id\":\"raftlog\","))).User
+        );
+        Assert.Null((await rules.AuthenticateAsync(Token(more: "\"client_id\":\"other\","))).User);
+        Assert.StartsWith(
+            "its token has no audience in the claim client_id",
+            (await rules.AuthenticateAsync(Token())).Problem,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData("secret\r\n", null)]
+    [InlineData("wrong", "HTTP 403; if the issuer requires authentication, oauth.jwksTokenFile")]
+    [InlineData("two\nlines", "must contain only a bearer token")]
+    public async Task Keys_load_from_an_issuer_with_authentication_an_unknown_charset_and_null_members(
+        string token,
+        string? problem
+    )
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        await using var app = builder.Build();
+        app.Urls.Add("http://127.0.0.1:0");
+        app.Run(context =>
+        {
+            context.Response.StatusCode = context.Request.Headers.Authorization == "Bearer secret" ? 200 : 403;
+            context.Response.ContentType = "application/json; charset=utf8";
+            return context.Response.WriteAsync(
+                KeysOf(Key).Replace("\"use\":\"sig\"", "\"key_ops\":null,\"x5c\":null", StringComparison.Ordinal)
+            );
+        });
+        await app.StartAsync(TestContext.Current.CancellationToken);
+        var options = Options();
+        (options.JwksFile, options.JwksUrl, options.JwksTokenFile) = (null, app.Urls.First(), KeysFile);
+        File.WriteAllText(KeysFile, token);
+        using var rules = Open(options);
+
+        Assert.Equal(problem is null ? "alice" : null, (await rules.AuthenticateAsync(Token())).User);
+        Assert.True(_bench.Log.HasMessage(problem ?? "Loaded 1 OAuth signing keys"));
+    }
+
     [Theory]
     [InlineData("{0}/realm", "{0}/keys", null)]
     [InlineData("{0}/other", "{0}/keys", "names an issuer other than")]
