@@ -18,17 +18,17 @@ data:
       secretFile: /run/secrets/raftlog/cluster.secret
       # Keeps a downgrade possible after an upgrade. RaftLog 0.2.0 rejects this key.
       holdFormatLevel: true
-      listener: { address: 0.0.0.0, advertised: "raftlog-{node.id}.raftlog-brokers:9093" }
+      listener: { address: "::", advertised: "raftlog-{node.id}.raftlog-brokers:9093" }
       seeds:
         - { id: 0, address: raftlog-0.raftlog-brokers:9093 }
         - { id: 1, address: raftlog-1.raftlog-brokers:9093 }
         - { id: 2, address: raftlog-2.raftlog-brokers:9093 }
     listeners:
       # Clients in other namespaces need a NetworkPolicy rule and the fully qualified name: raftlog-{node.id}.raftlog-brokers.NAMESPACE.svc.cluster.local
-      - { name: external, address: 0.0.0.0, port: 9092, advertised: "raftlog-{node.id}.raftlog-brokers:9092" }
+      - { name: external, address: "::", port: 9092, advertised: "raftlog-{node.id}.raftlog-brokers:9092" }
     # Probes and Prometheus connect from outside the pod. The admin API and the console, which can read and write records,
     # accept only loopback connections: kubectl exec and kubectl port-forward.
-    admin: { address: 0.0.0.0, port: 9644, insecure: true, anonymousLoopback: true }
+    admin: { address: "::", port: 9644, insecure: true, anonymousLoopback: true }
     topicDefaults: { default.replication.factor: 3, min.insync.replicas: 2 }
     autoCreateTopics: false
 ---

@@ -30,7 +30,7 @@ internal static class ListenerKeys
                 AddressTypes.BindAddress,
                 o => o.Address,
                 (o, v) => o.Address = v,
-                "The IP address to listen on, or `localhost`, which is both 127.0.0.1 and ::1."
+                "The IP address to listen on, or `localhost`, which is both 127.0.0.1 and ::1. `0.0.0.0` is every IPv4 address, and `::` every IPv4 and IPv6 address."
             ),
             Key(
                 "port",

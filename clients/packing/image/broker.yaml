@@ -2,6 +2,6 @@
 node:
   dataDir: /var/lib/raftlog/data    # with this value, a volume at a Kafka image's data path is rejected
 cluster:
-  listener: { address: 0.0.0.0 }    # open only when there are seeds
+  listener: { address: "::" }    # open only when there are seeds
 listeners:
-  - { name: external, address: 0.0.0.0, port: 9092, advertised: "localhost:9092" }
+  - { name: external, address: "::", port: 9092, advertised: "localhost:9092" }

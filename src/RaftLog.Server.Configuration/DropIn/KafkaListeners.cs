@@ -16,7 +16,8 @@ internal sealed class KafkaListeners(
     List<string> warnings
 )
 {
-    private const string AnyAddress = "0.0.0.0";
+    /// <summary>Both address families, which Kafka's JVM also binds for <c>0.0.0.0</c>.</summary>
+    private const string AnyAddress = "::";
 
     /// <summary>The variable that requires TLS or SASL on the controller listener, or null if none does.</summary>
     internal ConfigOrigin? SecuredControllerOrigin { get; private set; }
@@ -142,12 +143,12 @@ internal sealed class KafkaListeners(
     /// </summary>
     private string AddressOf(ListenerSetting listener)
     {
-        if (listener.Host.Length == 0)
+        if (listener.Host.Length == 0 || HostAddress.IsAny(listener.Host))
             return AnyAddress;
         if (HostAddress.TryParseIp(listener.Host, out _))
             return listener.Host.Trim('[', ']');
         warnings.Add(
-            $"{listener.Origin.Text}: {listener.Name} listens on {AnyAddress}, because '{listener.Host}' is a host name; use an IP address to bind one interface"
+            $"{listener.Origin.Text}: {listener.Name} listens on all interfaces, because '{listener.Host}' is a host name; use an IP address to bind one interface"
         );
         return AnyAddress;
     }

@@ -49,7 +49,12 @@ internal sealed class ListenAddress(string section, ListenEndPoint endPoint)
     internal static ListenAddress Of(BrokerOptions options, string section, string address, int port)
     {
         if (!HostAddress.IsLocalhost(address))
-            return new ListenAddress(section, new ListenEndPoint(HostAddress.ParseIp(address), port));
+        {
+            // :: means all addresses of both families, so one configuration also works on a machine without IPv6.
+            var parsed = HostAddress.ParseIp(address);
+            var bound = parsed.Equals(IPAddress.IPv6Any) && !Socket.OSSupportsIPv6 ? IPAddress.Any : parsed;
+            return new ListenAddress(section, new ListenEndPoint(bound, port));
+        }
 
         // If another listener explicitly binds ::1 on this port, localhost binds only IPv4.
         var isIPv6Elsewhere =

@@ -43,10 +43,7 @@ public class KafkaVariablesTests
             """
         );
 
-        Assert.Equal(
-            ["PLAINTEXT_HOST 0.0.0.0:9092 localhost:9092", "PLAINTEXT 0.0.0.0:19092 broker:19092"],
-            Listeners(read)
-        );
+        Assert.Equal(["PLAINTEXT_HOST :::9092 localhost:9092", "PLAINTEXT :::19092 broker:19092"], Listeners(read));
         Assert.True(PeerListener.IsStandalone(read.Options));
         Assert.Equal(
             ("/tmp/kraft-combined-logs", "4L6g3nShT-eMCtK--X86sw"),
@@ -72,12 +69,9 @@ public class KafkaVariablesTests
             """
         );
 
-        Assert.Equal(
-            ["PLAINTEXT 0.0.0.0:19092 kafka-2:19092", "PLAINTEXT_HOST 0.0.0.0:9092 localhost:39092"],
-            Listeners(read)
-        );
+        Assert.Equal(["PLAINTEXT :::19092 kafka-2:19092", "PLAINTEXT_HOST :::9092 localhost:39092"], Listeners(read));
         Assert.Equal([1, 2, 3], read.Options.Cluster.Seeds.Select(static seed => seed.Id));
-        Assert.Equal("0.0.0.0:9093 kafka-2", Peers(read));
+        Assert.Equal(":::9093 kafka-2", Peers(read));
         Assert.Empty(read.Warnings);
     }
 
@@ -93,10 +87,7 @@ public class KafkaVariablesTests
         );
 
         Assert.Equal(5, read.Options.Node.Id);
-        Assert.Equal(
-            ["PLAINTEXT 0.0.0.0:29092 broker:29092", "PLAINTEXT_HOST 0.0.0.0:9092 localhost:9092"],
-            Listeners(read)
-        );
+        Assert.Equal(["PLAINTEXT :::29092 broker:29092", "PLAINTEXT_HOST :::9092 localhost:9092"], Listeners(read));
         Assert.StartsWith(
             "KAFKA_ZOOKEEPER_CONNECT: this broker is standalone",
             read.Warnings[0],
@@ -118,11 +109,8 @@ public class KafkaVariablesTests
             """
         );
 
-        Assert.Equal(
-            ["PLAINTEXT 0.0.0.0:29092 kafka-3:29092", "PLAINTEXT_HOST 0.0.0.0:9092 localhost:9094"],
-            Listeners(read)
-        );
-        Assert.Equal("0.0.0.0:9093 kafka-3", Peers(read));
+        Assert.Equal(["PLAINTEXT :::29092 kafka-3:29092", "PLAINTEXT_HOST :::9092 localhost:9094"], Listeners(read));
+        Assert.Equal(":::9093 kafka-3", Peers(read));
         Assert.Equal("MkU3OEVBNTcwNTJENDM2Qg", read.Options.Cluster.Id);
         Assert.Equal(
             ("3", "2"),
@@ -132,7 +120,7 @@ public class KafkaVariablesTests
             )
         );
         Assert.Contains(read.Warnings, static warning =>
-            warning.StartsWith("KAFKA_LISTENERS: PLAINTEXT listens on 0.0.0.0", StringComparison.Ordinal)
+            warning.StartsWith("KAFKA_LISTENERS: PLAINTEXT listens on all interfaces", StringComparison.Ordinal)
         );
     }
 
@@ -151,7 +139,7 @@ public class KafkaVariablesTests
             """
         );
 
-        Assert.Equal([$"PLAINTEXT 0.0.0.0:9092 {Dns.GetHostName()}:9092"], Listeners(read));
+        Assert.Equal([$"PLAINTEXT :::9092 {Dns.GetHostName()}:9092"], Listeners(read));
         Assert.Equal(
             (0, isAlone, false),
             (read.Options.Node.Id, PeerListener.IsStandalone(read.Options), read.Options.AutoCreateTopics)

@@ -68,7 +68,7 @@ cluster:
   secretFile: /run/secrets/raftlog/cluster.secret
   holdFormatLevel: true
   listener:
-    address: 0.0.0.0
+    address: "::"
     advertised: "{{ $name }}-{node.id}.{{ $name }}-brokers:9093"
     {{- if .Values.tls.secret }}
     tls: { {{ $keyPair }}, ca: /run/secrets/tls/ca.crt }
@@ -78,7 +78,7 @@ cluster:
     - { id: {{ . }}, address: "{{ $name }}-{{ . }}.{{ $name }}-brokers:9093" }
     {{- end }}
 admin:
-  address: 0.0.0.0
+  address: "::"
   port: 9644
   {{- if .Values.tls.secret }}
   tls: { {{ $keyPair }} }

@@ -19,7 +19,7 @@ The first listener is named "external", which is the broker's default name, as i
   {{- else }}
     {{- $advertised = printf "%s:%d" $external.host $port }}
   {{- end }}
-  {{- $listener := dict "name" $name "address" "0.0.0.0" "port" $port "advertised" $advertised }}
+  {{- $listener := dict "name" $name "address" "::" "port" $port "advertised" $advertised }}
   {{- if $.Values.tls.secret }}{{ $_ := set $listener "security" (ternary "tls" "saslTls" (empty $.Values.sasl.secret)) }}{{ end }}
   {{- $listener = mergeOverwrite $listener $override }}
   {{- if has $listener.security (list "tls" "saslTls") }}
