@@ -118,9 +118,12 @@ internal sealed class Scene : IAsyncDisposable
     internal async Task<List<string>> ReadAsync(string topic, int rowsLeft = 0)
     {
         await Waiting.UntilAsync(async () => await CountAsync("RaftLogOutbox") == rowsLeft);
-        await Waiting.UntilAsync(async () =>
-            (await Client.Admin.DescribeProducersAsync(topic, Ct))[0]
-                .All(static each => each.TransactionStartOffset is null)
+
+        // A transaction becomes readable when its marker is committed, which is after the relay's commit has returned.
+        await Waiting.UntilAsync(() =>
+            Broker.Server!.Node.Host.Partitions.All(each =>
+                each.Name.Topic != topic || each.Status.LastStableOffset == each.Status.LogEndOffset
+            )
         );
         await using var reader = Client.CreateReader<string, string>(topic);
         return await reader
