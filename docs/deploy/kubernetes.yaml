@@ -7,7 +7,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: raftlog-config-83d3367aba
+  name: raftlog-config-310282f575
   labels: { app.kubernetes.io/name: raftlog, app.kubernetes.io/instance: raftlog, app.kubernetes.io/component: broker }
 immutable: true
 data:
@@ -206,7 +206,7 @@ spec:
             - { name: tmp, mountPath: /tmp }
       volumes:
         - name: configuration
-          configMap: { name: raftlog-config-83d3367aba }
+          configMap: { name: raftlog-config-310282f575 }
         - name: secret
           secret: { secretName: raftlog }
         - name: tmp
