@@ -24,7 +24,13 @@ public sealed class BrokerProcessTests : IDisposable
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-broker-");
 
-    private static string Executable => Path.Combine(AppContext.BaseDirectory, "raftlog-broker");
+    /// <summary>The broker's own build output, because its copy beside the tests cannot load every assembly.</summary>
+    private static string Executable =>
+        Path.Combine(
+            Repository.PathOf("broker"),
+            Path.GetRelativePath(Repository.PathOf("tests/server/RaftLog.Server.Tests"), AppContext.BaseDirectory),
+            "raftlog-broker"
+        );
 
     public void Dispose() => _folder.Delete(recursive: true);
 
