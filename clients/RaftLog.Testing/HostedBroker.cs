@@ -67,7 +67,7 @@ internal sealed class HostedBroker : IAsyncDisposable
             ? Sessions with
             {
                 Timeout = timeout,
-                DuplicateRegistrationTimeout = timeout * 2,
+                DuplicateRegistrationTimeout = node?.DuplicateRegistrationTimeout ?? timeout * 2,
             }
             : Sessions;
         _loggers = options.LoggerFactory;

@@ -218,6 +218,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
             new ClusterNodeSettings(id, _seeds, self => Network.Open(self, isImpostor))
             {
                 Disk = disk,
+                DuplicateRegistrationTimeout = TimeSpan.FromSeconds(3),
                 Clock = new ShiftedTime(ClockAhead(id)),
             }
         );
