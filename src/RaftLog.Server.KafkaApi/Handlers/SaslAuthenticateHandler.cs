@@ -55,7 +55,8 @@ internal sealed class SaslAuthenticateHandler(ILogger logger)
         if (response.Ends)
             context.CloseReason = ConnectionCloseReason.LoginFailed;
 
-        // A raw token cannot carry an error, so close the connection. The response below is then dropped.
+        // Clients treat any error as fatal, so a temporary failure only closes the connection. So does the failure of a
+        // raw token, which cannot carry an error. The response below is then dropped.
         if (response.IsTemporary || (context.IsRawToken && response.Error != ErrorCode.None))
             context.CloseConnection();
         return new SaslAuthenticateResponse
