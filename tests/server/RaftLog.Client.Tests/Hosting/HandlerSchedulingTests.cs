@@ -47,24 +47,27 @@ public sealed class HandlerSchedulingTests
     public async Task An_orderly_stop_finishes_the_earlier_records_without_waiting_for_their_backoff()
     {
         await using var broker = await StartBrokerAsync();
-        await broker.SendKeyedAsync("a1", "a2", "b1", "a3");
+        await broker.SendKeyedAsync("a1", "a2", "b1", "c1", "a3");
         var (journal, attempts) = (new Journal(), 0);
-        using var log = new RecordingLogs();
         await using var application = await Application.StartAsync(
             broker.BootstrapServers,
-            (order, ct) =>
-                order.Key == "a" && ++attempts == 1 ? throw new TimeoutException() : journal.Write(order, ct),
-            static o => (o.RetryBackoff, o.RetryBackoffMax) = (Hour, Hour),
-            log: log
+            async (order, ct) =>
+            {
+                if (order.Key == "a" && ++attempts == 1)
+                    throw new TimeoutException();
+
+                // b1 occupies the second worker, so c1 starts only when a1 has begun its backoff.
+                if (order.Key == "b")
+                    await journal.HasAsync("c1");
+                await journal.Write(order, ct);
+            },
+            static o => (o.Processing.MaxConcurrency, o.RetryBackoff, o.RetryBackoffMax) = (2, Hour, Hour)
         );
         await journal.HasAsync("b1");
-        await Waiting.UntilAsync(() =>
-            log.Lines.Any(static line => line.Text.Contains("; retrying", StringComparison.Ordinal))
-        );
 
         await application.StopAsync();
 
-        Assert.Equal(["b1", "a1", "a2"], journal.Values);
-        Assert.Equal(3, await broker.CommittedAsync());
+        Assert.Equal(["c1", "b1", "a1", "a2"], journal.Values);
+        Assert.Equal(4, await broker.CommittedAsync());
     }
 }
