@@ -104,6 +104,9 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
     {
         var data = Copy();
         using var first = await BrokerProcess.StartAsync(broker, data, 0, "logging.level=warn");
+
+        // A paused broker keeps its lock, and writes no files of its own, such as the disk probe.
+        first.Pause();
         var before = FolderHashes.Of(data);
         var run = await RunAsync(data);
         JudgeRefusal("second broker on the same directory", run, "in use");
