@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using RaftLog.Chaos.Releases;
 using RaftLog.Server;
 using RaftLog.Server.Configuration;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Upgrade.Tests;
 
@@ -118,10 +119,5 @@ internal sealed class FixtureCluster : IAsyncDisposable
         }
 
         return options;
-    }
-
-    private sealed class ShiftedTime(TimeSpan shift) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + shift;
     }
 }
