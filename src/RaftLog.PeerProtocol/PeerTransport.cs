@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Connections;
 using RaftLog.Net;
 using RaftLog.PeerProtocol.Connections;
+using RaftLog.PeerProtocol.Handshake;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 
@@ -162,6 +163,34 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     public Task WaitForFirstAttemptsAsync() =>
         Task.WhenAll(Links.Values.Select(static link => link.Urgent.FirstAttempt));
 
+    /// <summary>Opens one more connection to a peer, and closes it after the handshake.</summary>
+    /// <param name="peer">The peer.</param>
+    /// <param name="secret">The only shared secret to prove; null for none.</param>
+    /// <param name="cancellationToken">Ends the attempt.</param>
+    /// <returns>The reason that the connection failed, or null.</returns>
+    /// <exception cref="PeerCallException">The peer is not known.</exception>
+    public async Task<string?> TryHandshakeAsync(NodeId peer, byte[]? secret, CancellationToken cancellationToken)
+    {
+        var dialler = new PeerDialler(_context, PeerLane.Bulk, () => secret is null ? [] : [secret]);
+        var address = LinkTo(peer).Address;
+        var failure = await TryAsync(address);
+        return failure is not null && address.Fallback is { } other && await TryAsync(other) is null ? null : failure;
+
+        async Task<string?> TryAsync(PeerAddress at)
+        {
+            try
+            {
+                await (await dialler.DialAsync(at, peer, cancellationToken)).CloseAsync();
+                return null;
+            }
+            catch (Exception e) when (e is HandshakeRejectedException || PeerDialler.IsUnreachable(e))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                return e.Message;
+            }
+        }
+    }
+
     /// <summary>Returns the connection status of each peer, ordered by node id.</summary>
     public IReadOnlyList<PeerStatus> ListPeers() =>
         [.. Links.Values.OrderBy(static link => link.Node.Value).Select(static link => link.Status())];
@@ -206,8 +235,7 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     )
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(request.Length, IPeerCalls.BytesMax, nameof(request));
-        if (!Links.TryGetValue(to.Value, out var link))
-            throw new PeerCallException($"Node {to} is not a known peer.");
+        var link = LinkTo(to);
         var copy = _context.Options.Payloads.Copy(request.Span);
         try
         {
@@ -252,6 +280,9 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     private Dictionary<int, PeerLink> Links => Volatile.Read(ref _links);
 
     private IEnumerable<OutboundLane> Lanes => Links.Values.SelectMany(static link => link.Lanes);
+
+    private PeerLink LinkTo(NodeId peer) =>
+        Links.GetValueOrDefault(peer.Value) ?? throw new PeerCallException($"Node {peer} is not a known peer.");
 
     /// <summary>Leaves half of the connections for reconnects, and for brokers that join later.</summary>
     private int ReplicationLanesFor(int peers) =>

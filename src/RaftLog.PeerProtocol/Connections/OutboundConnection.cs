@@ -30,32 +30,18 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     private int _isClosed;
     private string? _reason;
 
-    internal OutboundConnection(
-        TransportContext context,
-        OutboundLane lane,
-        HandshakeResult handshake,
-        Socket socket,
-        Stream stream,
-        PipeReader input,
-        IPeerOutput output,
-        Liveness liveness
-    )
+    internal OutboundConnection(TransportContext context, OutboundLane lane, DialledSocket dialled)
     {
         _context = context;
         _lane = lane;
-        Handshake = handshake;
-        _socket = socket;
-        _stream = stream;
-        _input = input;
-        _output = output;
-        _liveness = liveness;
+        (Handshake, _socket, _stream, _input, _output, _liveness) = dialled;
         _counters = lane.Counters;
         var options = context.Options;
         var dataBytesMax = lane.Kind == LaneKind.Bulk ? options.BulkQueueBytesMax : 2 * FrameSender.FrameBytesTarget;
         Sender = new FrameSender(
             new SenderLimits(options.ControlQueueBytesMax, dataBytesMax, options.FrameBytesMax),
             new FrameBufferPool(context.Blocks),
-            output,
+            _output,
             this,
             _counters
         );

@@ -1,5 +1,3 @@
-using System.Net.Sockets;
-using System.Security.Authentication;
 using RaftLog.PeerProtocol.Handshake;
 using RaftLog.Primitives;
 
@@ -34,7 +32,11 @@ internal sealed class OutboundLane : IAsyncDisposable
     {
         _context = context;
         _link = link;
-        _dialler = new PeerDialler(context);
+        _dialler = new PeerDialler(
+            context,
+            kind == LaneKind.Bulk ? PeerLane.Bulk : PeerLane.Urgent,
+            context.Options.SharedSecrets
+        );
         Kind = kind;
     }
 
@@ -170,7 +172,10 @@ internal sealed class OutboundLane : IAsyncDisposable
         LinkFailure failure;
         try
         {
-            return await _dialler.DialAsync(this, address, _link.Node, _stop.Token);
+            var dialled = await _dialler.DialAsync(address, _link.Node, _stop.Token);
+            if (dialled.TlsFailure is { } reason)
+                Log.DialledWithoutTls(_context.Logger, _link.Node, address, reason);
+            return new OutboundConnection(_context, this, dialled);
         }
         catch (HandshakeRejectedException rejected)
         {
@@ -180,14 +185,7 @@ internal sealed class OutboundLane : IAsyncDisposable
             // Back off further: a misconfiguration is not fixed within milliseconds.
             _failures += 8;
         }
-        catch (Exception failed)
-            when (failed
-                    is IOException
-                        or SocketException
-                        or AuthenticationException
-                        or OperationCanceledException
-                        or ObjectDisposedException
-            )
+        catch (Exception failed) when (PeerDialler.IsUnreachable(failed))
         {
             failure = LinkFailure.Of(failed);
             if (!_stop.IsCancellationRequested)

@@ -166,7 +166,7 @@ internal sealed class PeerAcceptor(
         CancellationToken cancellationToken
     )
     {
-        var handshake = context.NewHandshake();
+        var handshake = context.NewHandshake(context.Options.SharedSecrets());
         var stream = new HandshakeStream(input, output);
         try
         {

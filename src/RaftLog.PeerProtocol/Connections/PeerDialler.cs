@@ -9,32 +9,38 @@ using RaftLog.Primitives;
 namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>Opens a connection to a peer: TCP connect, TLS, then the peer handshake.</summary>
-internal sealed class PeerDialler(TransportContext context)
+/// <param name="context">The state shared by all connections.</param>
+/// <param name="lane">The kind of traffic to announce.</param>
+/// <param name="secrets">Returns the shared secrets to prove, the newest first.</param>
+internal sealed class PeerDialler(TransportContext context, PeerLane lane, Func<IReadOnlyList<byte[]>> secrets)
 {
     private bool _provesNewestSecretFirst;
+
+    /// <summary>True for the exceptions that mean an unreachable peer, as opposed to a rejection or a bug.</summary>
+    internal static bool IsUnreachable(Exception failure) =>
+        failure
+            is IOException
+                or SocketException
+                or AuthenticationException
+                or OperationCanceledException
+                or ObjectDisposedException;
 
     /// <summary>Connects to a peer, or throws.</summary>
     /// <exception cref="HandshakeRejectedException">Either side rejected the handshake.</exception>
     /// <exception cref="IOException">The peer is unreachable, or the attempt timed out.</exception>
-    internal async Task<OutboundConnection> DialAsync(
-        OutboundLane lane,
-        PeerAddress address,
-        NodeId peer,
-        CancellationToken stopping
-    )
+    internal async Task<DialledSocket> DialAsync(PeerAddress address, NodeId peer, CancellationToken stopping)
     {
         try
         {
-            return await DialAsync(lane, address, peer, context.Options.ClientTls, stopping);
+            return await DialAsync(address, peer, context.Options.ClientTls, stopping);
         }
         catch (NoTlsException noTls) when (!context.Options.IsTlsRequired && !stopping.IsCancellationRequested)
         {
-            return await DialWithoutTlsAsync(lane, address, peer, noTls, stopping);
+            return await DialWithoutTlsAsync(address, peer, noTls, stopping);
         }
     }
 
-    private async Task<OutboundConnection> DialWithoutTlsAsync(
-        OutboundLane lane,
+    private async Task<DialledSocket> DialWithoutTlsAsync(
         PeerAddress address,
         NodeId peer,
         NoTlsException noTls,
@@ -43,9 +49,7 @@ internal sealed class PeerDialler(TransportContext context)
     {
         try
         {
-            var connection = await DialAsync(lane, address, peer, tls: null, stopping);
-            Log.DialledWithoutTls(context.Logger, peer, address, noTls.Message);
-            return connection;
+            return await DialAsync(address, peer, tls: null, stopping) with { TlsFailure = noTls.Message };
         }
         catch (IOException e)
         {
@@ -53,8 +57,7 @@ internal sealed class PeerDialler(TransportContext context)
         }
     }
 
-    private async Task<OutboundConnection> DialAsync(
-        OutboundLane lane,
+    private async Task<DialledSocket> DialAsync(
         PeerAddress address,
         NodeId peer,
         Func<PeerAddress, SslClientAuthenticationOptions>? tls,
@@ -94,12 +97,11 @@ internal sealed class PeerDialler(TransportContext context)
                 var result = await HandshakeAsync(
                     new HandshakeStream(input, output),
                     peer,
-                    lane.Kind == LaneKind.Bulk ? PeerLane.Bulk : PeerLane.Urgent,
                     isSecured: tls is not null,
                     either.Token
                 );
                 liveness.RecordActivity();
-                return new OutboundConnection(context, lane, result, socket, stream, input, output, liveness);
+                return new DialledSocket(result, socket, stream, input, output, liveness);
             }
             catch (OperationCanceledException) when (deadline.IsCancellationRequested)
             {
@@ -136,7 +138,6 @@ internal sealed class PeerDialler(TransportContext context)
     private async Task<HandshakeResult> HandshakeAsync(
         HandshakeStream stream,
         NodeId peer,
-        PeerLane lane,
         bool isSecured,
         CancellationToken cancellationToken
     )
@@ -144,7 +145,7 @@ internal sealed class PeerDialler(TransportContext context)
         try
         {
             return await context
-                .NewHandshake()
+                .NewHandshake(secrets())
                 .DialAsync(stream, peer, lane, _provesNewestSecretFirst, cancellationToken);
         }
         catch (HandshakeRejectedException rejected) when (rejected.Code == HandshakeRejectionCode.Secret)

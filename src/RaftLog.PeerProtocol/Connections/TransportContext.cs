@@ -58,13 +58,14 @@ internal sealed class TransportContext
     internal Action? LanesChanged { get; set; }
 
     /// <summary>Creates a handshake with this node's current identity.</summary>
-    internal PeerHandshake NewHandshake()
+    /// <param name="secrets">The shared secrets to prove, the newest first.</param>
+    internal PeerHandshake NewHandshake(IReadOnlyList<byte[]> secrets)
     {
         var binding = _binding;
         return new(
             new HandshakeIdentity(Options.SelfId, Options.NodeUuid, Options.Incarnation, binding?.ClusterId),
             Options.Versions,
-            Options.SharedSecrets(),
+            secrets,
             Options.Generations,
             binding?.History
         );
