@@ -77,7 +77,7 @@ public static class ClusterFeatures
     /// The newest RaftLog format level this release can run. It gates which entry kinds, records and frames are
     /// written.
     /// </summary>
-    public const int FormatLevelMax = 9;
+    public const int FormatLevelMax = 10;
 
     /// <summary>
     /// The first format level that supports unclean recovery of a partition from one surviving replica (ADR 0013).
@@ -146,6 +146,12 @@ public static class ClusterFeatures
 
     /// <summary>The first format level with branches in the metadata and in committed offsets (ADR 0044).</summary>
     public const int BranchLevel = 9;
+
+    /// <summary>The first format level whose metadata holds the restart lease (ADR 0046).</summary>
+    public const int RestartLeaseLevel = 10;
+
+    /// <summary>The first format level whose metadata lists the replaced data directories (ADR 0008).</summary>
+    public const int ReplacedDirectoriesLevel = 10;
 
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =

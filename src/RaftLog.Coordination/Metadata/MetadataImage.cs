@@ -61,6 +61,13 @@ public sealed record MetadataImage
     public ImmutableSortedDictionary<int, BrokerImage> Brokers { get; internal init; } =
         ImmutableSortedDictionary<int, BrokerImage>.Empty;
 
+    /// <summary>The data directories that have lost their broker id to another directory, each with that id.</summary>
+    public ImmutableSortedDictionary<Guid, NodeId> ReplacedDirectories { get; internal init; } =
+        ImmutableSortedDictionary<Guid, NodeId>.Empty;
+
+    /// <summary>The registered broker that may stop at any time, or <see cref="NodeId.None"/>.</summary>
+    public NodeId RestartLeaseHolder { get; internal init; } = NodeId.None;
+
     /// <summary>All topics in ordinal order of their names.</summary>
     public ImmutableSortedDictionary<string, TopicImage> TopicsByName { get; internal init; } =
         ImmutableSortedDictionary.Create<string, TopicImage>(StringComparer.Ordinal);

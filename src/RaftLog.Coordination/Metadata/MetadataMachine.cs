@@ -112,7 +112,7 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// the result depends on the registered broker. If that broker is live, the request fails with
     /// DUPLICATE_BROKER_REGISTRATION. If that broker is fenced, the new broker takes over the id. The new broker does
     /// not become a voter in its predecessor's place: reassignments add it as a learner wherever the predecessor had
-    /// replicas.
+    /// replicas. The predecessor cannot register again.
     /// </summary>
     public Decision<MetadataResult> DecideRegisterBroker(BrokerImage broker) =>
         ClusterDecisions.Register(Image, broker);

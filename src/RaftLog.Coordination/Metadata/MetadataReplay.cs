@@ -49,6 +49,11 @@ internal static class MetadataReplay
             SetTopicMirrorRecord r => SetTopicMirror(image, r),
             BranchesRecord r => PartitionReplay.Apply(image, r),
             RollbackRecord r => image with { RollbackId = r.Id },
+            RestartLeaseRecord r => image with { RestartLeaseHolder = r.Holder },
+            ReplacedDirectoryRecord r => image with
+            {
+                ReplacedDirectories = image.ReplacedDirectories.SetItem(r.NodeUuid, r.Node),
+            },
             _ => throw new InvariantBrokenException($"No replay for {record.Type}"),
         };
     }
@@ -89,6 +94,10 @@ internal static class MetadataReplay
         {
             Brokers = image.Brokers.Remove(record.Node.Value),
             BrokerConfigs = image.BrokerConfigs.Remove(record.Node.Value),
+            ReplacedDirectories = image.ReplacedDirectories.RemoveRange(
+                image.ReplacedDirectories.Where(each => each.Value == record.Node).Select(static each => each.Key)
+            ),
+            RestartLeaseHolder = image.RestartLeaseHolder == record.Node ? NodeId.None : image.RestartLeaseHolder,
         };
         return Confirm(without, record.Node, image.DeletedTopics.Keys);
     }

@@ -29,6 +29,10 @@ internal static class MetadataSnapshot
             records.Add(new MetadataVotersRecord(image.MetadataVoters));
         foreach (var broker in image.Brokers.Values)
             records.Add(new RegisterBrokerRecord(broker));
+        foreach (var (nodeUuid, node) in image.ReplacedDirectories)
+            records.Add(new ReplacedDirectoryRecord(node, nodeUuid));
+        if (!image.RestartLeaseHolder.IsNone)
+            records.Add(new RestartLeaseRecord(image.RestartLeaseHolder));
         foreach (var user in image.Users.Values)
         {
             records.AddRange(

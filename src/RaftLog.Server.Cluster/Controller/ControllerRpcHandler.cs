@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -125,6 +126,9 @@ internal sealed class ControllerRpcHandler(
                 ControllerLog.Formed(logger, clusterId, string.Join(", ", voters));
         }
 
+        // This comes before the check for a second process, whose error would advise stopping the successor.
+        if (ClusterDecisions.CheckDirectory(state.Committed, broker) is { } replaced)
+            return ResultCodec.Encode(replaced);
         BeginSessionsIfLeader();
         if (sessions is not null && !sessions.MayRegister(broker.Id, incarnation))
         {

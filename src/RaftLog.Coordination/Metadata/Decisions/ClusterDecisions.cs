@@ -95,9 +95,13 @@ public static class ClusterDecisions
             );
         }
 
-        if (image.TryGetBroker(broker.Id, out var known))
+        if (CheckDirectory(image, broker) is { } replaced)
+            return new([], replaced);
+
+        List<MetadataRecord> records = [];
+        if (image.TryGetBroker(broker.Id, out var known) && known.NodeUuid != broker.NodeUuid)
         {
-            if (known.NodeUuid != broker.NodeUuid && !known.IsFenced)
+            if (!known.IsFenced)
             {
                 return Reject(
                     ErrorCode.DuplicateBrokerRegistration,
@@ -105,13 +109,28 @@ public static class ClusterDecisions
                 );
             }
 
-            if (Same(known, broker))
-                return new(new Reassignment(image).Readmit(broker.Identity), MetadataResult.Done);
+            if (image.FormatLevel >= ClusterFeatures.ReplacedDirectoriesLevel)
+                records.Add(new ReplacedDirectoryRecord(known.Id, known.NodeUuid));
         }
 
-        var readmission = new Reassignment(image).Readmit(broker.Identity);
-        return new([new RegisterBrokerRecord(broker), .. readmission], MetadataResult.Done);
+        if (known is null || !Same(known, broker))
+            records.Add(new RegisterBrokerRecord(broker));
+        if (image.RestartLeaseHolder == broker.Id)
+            records.Add(new RestartLeaseRecord(NodeId.None));
+        return new([.. records, .. new Reassignment(image).Readmit(broker.Identity)], MetadataResult.Done);
     }
+
+    /// <summary>
+    /// Returns the rejection of a data directory that has lost its broker id, or null. Its return would discard the
+    /// replicas of its successor.
+    /// </summary>
+    public static MetadataResult? CheckDirectory(MetadataImage image, BrokerImage broker) =>
+        image.ReplacedDirectories.ContainsKey(broker.NodeUuid)
+            ? new MetadataResult(
+                ErrorCode.InvalidRegistration,
+                $"Broker {broker.Id} was replaced: another data directory has taken over from {broker.NodeUuid.ToKafkaString()}. Disable this broker's service, or give it an empty data directory. If the replacement was a mistake, see \"Undo a replacement\" in docs/operating/runbook.md."
+            )
+            : null;
 
     internal static Decision<MetadataResult> Fence(MetadataImage image, NodeId node, bool fenced)
     {

@@ -233,6 +233,8 @@ public static class RestoreDecisions
             MetadataVoters = [],
             Brokers = source.Brokers.Clear(),
             BrokerConfigs = source.BrokerConfigs.Clear(),
+            ReplacedDirectories = source.ReplacedDirectories.Clear(),
+            RestartLeaseHolder = NodeId.None,
             TopicsByName = source.TopicsByName.Clear(),
             TopicsById = source.TopicsById.Clear(),
             DeletedTopics = source.DeletedTopics.Clear(),

@@ -36,8 +36,26 @@ public sealed record FenceBrokerRecord(NodeId Node, bool IsFenced) : MetadataRec
     public override MetadataRecordType Type => MetadataRecordType.FenceBroker;
 }
 
+/// <summary>Records that another data directory has taken over a broker id. Needs format level 10.</summary>
+/// <param name="Node">The broker id.</param>
+/// <param name="NodeUuid">The uuid of the directory that has lost the id.</param>
+public sealed record ReplacedDirectoryRecord(NodeId Node, Guid NodeUuid) : MetadataRecord
+{
+    /// <inheritdoc/>
+    public override MetadataRecordType Type => MetadataRecordType.ReplacedDirectory;
+}
+
+/// <summary>Grants, renews or ends the restart lease. Needs format level 10.</summary>
+/// <param name="Holder">The broker that may stop; <see cref="NodeId.None"/> to end the lease.</param>
+public sealed record RestartLeaseRecord(NodeId Holder) : MetadataRecord
+{
+    /// <inheritdoc/>
+    public override MetadataRecordType Type => MetadataRecordType.RestartLease;
+}
+
 /// <summary>
-/// Removes a broker permanently. Its configs are deleted, and topic deletions no longer wait for its confirmation.
+/// Removes a broker permanently, with its configs, its restart lease and the list of its replaced directories. Topic
+/// deletions no longer wait for its confirmation.
 /// </summary>
 public sealed record UnregisterBrokerRecord(NodeId Node) : MetadataRecord
 {

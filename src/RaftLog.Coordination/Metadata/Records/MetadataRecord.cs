@@ -103,6 +103,12 @@ public enum MetadataRecordType
 
     /// <summary><see cref="RollbackRecord"/></summary>
     Rollback = 73,
+
+    /// <summary><see cref="RestartLeaseRecord"/></summary>
+    RestartLease = 80,
+
+    /// <summary><see cref="ReplacedDirectoryRecord"/></summary>
+    ReplacedDirectory = 81,
 }
 
 /// <summary>One durable change of the cluster's metadata. Immutable.</summary>

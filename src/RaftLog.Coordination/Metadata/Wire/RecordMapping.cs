@@ -73,6 +73,8 @@ internal static class RecordMapping
             SetTopicMirrorRecord r => SetTopicMirrorLayout.Of(r),
             BranchesRecord r => BranchesLayout.Of(r),
             RollbackRecord r => new RollbackLayout { Id = r.Id },
+            RestartLeaseRecord r => new RestartLeaseLayout { Holder = r.Holder.Value },
+            ReplacedDirectoryRecord r => new ReplacedDirectoryLayout { NodeId = r.Node.Value, NodeUuid = r.NodeUuid },
             _ => throw new InvariantBrokenException($"No layout for {record.Type}"),
         };
 
@@ -124,6 +126,8 @@ internal static class RecordMapping
             SetTopicMirror => Read<SetTopicMirrorLayout>(ref reader, version, out layout).ToRecord(),
             Branches => Read<BranchesLayout>(ref reader, version, out layout).ToRecord(),
             Rollback => new RollbackRecord(Read<RollbackLayout>(ref reader, version, out layout).Id),
+            RestartLease => FromLayout(Read<RestartLeaseLayout>(ref reader, version, out layout)),
+            ReplacedDirectory => FromLayout(Read<ReplacedDirectoryLayout>(ref reader, version, out layout)),
             _ => throw new InvariantBrokenException($"No layout for {type}"),
         };
 
@@ -260,6 +264,11 @@ internal static class RecordMapping
     private static FenceBrokerRecord FromLayout(FenceBrokerLayout layout) => new(Node(layout.NodeId), layout.IsFenced);
 
     private static UnregisterBrokerRecord FromLayout(UnregisterBrokerLayout layout) => new(Node(layout.NodeId));
+
+    private static RestartLeaseRecord FromLayout(RestartLeaseLayout layout) => new(NodeOrNone(layout.Holder));
+
+    private static ReplacedDirectoryRecord FromLayout(ReplacedDirectoryLayout layout) =>
+        new(Node(layout.NodeId), layout.NodeUuid);
 
     private static CreateTopicRecord FromLayout(CreateTopicLayout layout) =>
         new(

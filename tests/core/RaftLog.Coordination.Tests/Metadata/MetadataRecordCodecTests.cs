@@ -118,6 +118,8 @@ public class MetadataRecordCodecTests
         new SetTopicMirrorRecord(Topic, new("kafka", Guid.AllBitsSet, PromotedAtMs: 5)),
         new BranchesRecord([(new(Topic, 1), Branch.First(Topic).Fork(Guid.AllBitsSet, 7) with { Start = 3 })]),
         new RollbackRecord(Guid.AllBitsSet),
+        new RestartLeaseRecord(new NodeId(2)),
+        new ReplacedDirectoryRecord(new NodeId(2), Guid.AllBitsSet),
     ];
 
     private static ReportedState State(int leader, int epoch) =>

@@ -330,6 +330,32 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
+    public async Task A_replaced_directory_returns_with_its_records_only_after_the_broker_is_unregistered()
+    {
+        await using var cluster = await BrokerCluster.FormedAsync(3);
+        await cluster.CreateAsync("sole", 3);
+        var (original, uuid) = (cluster.DiskOf(3), cluster[3].Node.Identity.NodeUuid);
+        await cluster.StopAsync(3);
+        cluster.Wipe(3);
+        await cluster.StartAsync(3);
+        await cluster.StopAsync(3);
+        await BrokerCluster.EventuallyAsync(() => cluster.Image(1).Brokers[3].IsFenced);
+
+        cluster.Wipe(3, with: original);
+        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(3));
+
+        Assert.Contains("Broker 3 was replaced", rejection.Message, StringComparison.Ordinal);
+        Assert.NotEqual(uuid, cluster.Image(1).Brokers[3].NodeUuid);
+
+        await cluster.DecideAsync(static machine => machine.DecideUnregisterBroker(new NodeId(3)));
+        await cluster.StartAsync(3);
+
+        await cluster.EverywhereAsync("sole", partition =>
+            partition is { HasTarget: false, Leader.Value: 3, Assignment: [var replica] } && replica.NodeUuid == uuid
+        );
+    }
+
+    [Fact]
     public async Task A_replica_that_is_reassigned_back_to_its_broker_is_no_storage_problem()
     {
         await using var cluster = await BrokerCluster.FormedAsync(3);
