@@ -124,11 +124,14 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
             // The scraper token has no principal, so it grants read access only.
             Credential.Token => isReading ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden,
             Credential.Password or Credential.OidcToken or Credential.Certificate => Authorize(
+                context,
                 client,
                 isReading ? AclOperation.Describe : AclOperation.Alter
             ),
             Credential.NotReady => StatusCodes.Status503ServiceUnavailable,
-            Credential.None when AdminEndpoints.IsProbe(context.Request) => AllowAnonymousProbe(context),
+            Credential.None
+                when AdminEndpoints.IsProbe(context.Request) || AdminEndpoints.IsLocalLeaseRequest(context) =>
+                AllowAnonymousProbe(context),
             _ => StatusCodes.Status401Unauthorized,
         };
     }
@@ -202,7 +205,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
         return plain;
     }
 
-    private int Authorize(ClientIdentity client, AclOperation operation)
+    private int Authorize(HttpContext context, ClientIdentity client, AclOperation operation)
     {
         if (_users is not { Authorizer: var authorizer })
             return StatusCodes.Status503ServiceUnavailable;
@@ -212,9 +215,10 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
             new RequestHeader { RequestApiKey = ApiKey.DescribeCluster },
             time
         );
-        return authorizer.Allows(request, operation, AclResource.Cluster, IAuthorizer.ClusterName)
-            ? StatusCodes.Status200OK
-            : StatusCodes.Status403Forbidden;
+        if (!authorizer.Allows(request, operation, AclResource.Cluster, IAuthorizer.ClusterName))
+            return StatusCodes.Status403Forbidden;
+        AdminEndpoints.MarkAuthorized(context);
+        return StatusCodes.Status200OK;
     }
 
     private sealed record Users(AuthenticationServices Authentication, IAuthorizer Authorizer);

@@ -34,6 +34,10 @@ internal sealed class Caller(ClientIdentity client, IAuthorizer authorizer, Audi
     internal bool IsAuthorized(AclOperation operation, AclResource resource, string name) =>
         authorizer.Allows(_filterContext ??= ContextFor(ApiKey.Metadata), operation, resource, name, OnDenial.Omit);
 
+    /// <summary>Checks access to a requested resource. A denial is audited under <paramref name="api"/>.</summary>
+    internal bool IsAuthorizedAudited(ApiKey api, AclOperation operation, AclResource resource, string name) =>
+        authorizer.Allows(ContextFor(api), operation, resource, name);
+
     internal bool CanDescribeTopic(string topic) => IsAuthorized(AclOperation.Describe, AclResource.Topic, topic);
 
     /// <summary>
@@ -42,7 +46,7 @@ internal sealed class Caller(ClientIdentity client, IAuthorizer authorizer, Audi
     /// <exception cref="ApiException">The caller is not authorized.</exception>
     internal void Require(ApiKey api, AclOperation operation, AclResource resource, string name)
     {
-        if (authorizer.Allows(ContextFor(api), operation, resource, name))
+        if (IsAuthorizedAudited(api, operation, resource, name))
             return;
         var (code, resourceLabel) = resource switch
         {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -19,15 +20,17 @@ public static class AdminEndpoints
           /healthz          200 while the process is alive
           /readyz           200 while clients can be served; ?verbose lists the checks
           /startupz         200 once startup is complete
-          /restartz         200 while it is safe to restart one broker; otherwise 503 with the reasons
+          /restartz         200 while it is safe to restart this broker; otherwise 503 with the reasons
+                            PUT also acquires the restart lease, which one broker at a time holds
 
         """;
 
     private const string Verbose = "verbose";
 
     private static readonly object Hidden = new();
+    private static readonly object Authorized = new();
 
-    /// <summary>Maps the paths for one broker. They serve GET and HEAD from in-memory state.</summary>
+    /// <summary>Maps the paths for one broker. They serve GET and HEAD; <c>/restartz</c> also PUT.</summary>
     /// <param name="endpoints">The route builder.</param>
     /// <param name="metrics">The metrics exported at <c>/metrics</c>.</param>
     /// <param name="health">The source for the health checks.</param>
@@ -60,7 +63,22 @@ public static class AdminEndpoints
     /// </summary>
     internal static bool IsProbe(HttpRequest request) =>
         request.Path.Value is "/healthz" or "/startupz" or "/readyz" or "/restartz"
-        && !request.Query.ContainsKey(Verbose);
+        && !request.Query.ContainsKey(Verbose)
+        && !HttpMethods.IsPut(request.Method);
+
+    /// <summary>
+    /// True if a process on the broker's machine requests the restart lease. It needs no credentials, because a
+    /// <c>preStop</c> hook has none. Web pages are excluded, because a browser adds an Origin header to each PUT.
+    /// </summary>
+    internal static bool IsLocalLeaseRequest(HttpContext context) =>
+        HttpMethods.IsPut(context.Request.Method)
+        && context.Request.Path.Value == "/restartz"
+        && context.Request.Headers.Origin.Count == 0
+        && context.Connection.RemoteIpAddress is { } client
+        && IPAddress.IsLoopback(client);
+
+    /// <summary>Records that the client is an authenticated user whose ACLs permit the request.</summary>
+    internal static void MarkAuthorized(HttpContext context) => context.Items[Authorized] = Authorized;
 
     /// <summary>Omits details from the response, for an unauthenticated client.</summary>
     internal static void HideDetails(HttpContext context) => context.Items[Hidden] = Hidden;
@@ -72,17 +90,40 @@ public static class AdminEndpoints
             ["/healthz"] = GetOrHead(context => Respond(context, StatusCodes.Status200OK, "ok\n")),
             ["/startupz"] = GetOrHead(context => RespondStarted(context, health)),
             ["/readyz"] = GetOrHead(context => RespondReady(context, health)),
-            ["/restartz"] = GetOrHead(context => RespondRestart(context, health)),
+            ["/restartz"] = health is IRestartPermission restart
+                ? RestartWithLease(restart)
+                : GetOrHead(context => RespondRestart(context, health.ReasonsAgainstRestart())),
             ["/metrics"] = new MetricServerMiddleware(RespondNotFound, new() { Registry = metrics.Registry }).Invoke,
         };
 
-    private static RequestDelegate GetOrHead(RequestDelegate handler) =>
+    private static RequestDelegate RestartWithLease(IRestartPermission restart)
+    {
+        var check = GetOrHead(
+            async context => await RespondRestart(context, await restart.CheckAsync()),
+            allowed: "GET, HEAD, PUT"
+        );
+        return async context =>
+        {
+            if (!HttpMethods.IsPut(context.Request.Method))
+                await check(context);
+            else if (IsLocalLeaseRequest(context) || context.Items.ContainsKey(Authorized))
+                await RespondRestart(context, await restart.AcquireLeaseAsync(context.RequestAborted));
+            else
+                await Respond(
+                    context,
+                    StatusCodes.Status403Forbidden,
+                    "not authorized: request the restart lease through localhost, or with 'raftlog cluster restart-check --lease'\n"
+                );
+        };
+    }
+
+    private static RequestDelegate GetOrHead(RequestDelegate handler, string allowed = "GET, HEAD") =>
         context =>
         {
             if (HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method))
                 return handler(context);
             context.Response.StatusCode = StatusCodes.Status405MethodNotAllowed;
-            context.Response.Headers.Allow = "GET, HEAD";
+            context.Response.Headers.Allow = allowed;
             return Task.CompletedTask;
         };
 
@@ -101,13 +142,13 @@ public static class AdminEndpoints
     {
         var state = health.State;
         var checks = health.Checks();
-        var isReady = state == BrokerState.Ready && checks.All(c => c.IsPassed || !c.IsRequired);
+        var isReady = Readiness.ReasonNotReady(state, checks) is null;
         var text = new StringBuilder();
         if (context.Request.Query.ContainsKey(Verbose))
         {
             text.Append(state == BrokerState.Ready ? "[+] " : "[-] ")
                 .Append("state: ")
-                .Append(NameOf(state))
+                .Append(Readiness.NameOf(state))
                 .Append('\n');
             foreach (var check in checks)
                 text.Append(MarkOf(check)).Append(check.Name).Append(": ").Append(check.Detail).Append('\n');
@@ -121,10 +162,9 @@ public static class AdminEndpoints
         );
     }
 
-    private static Task RespondRestart(HttpContext context, IBrokerHealth health)
+    private static Task RespondRestart(HttpContext context, IReadOnlyList<string> reasons)
     {
         const int ReasonsMax = 20;
-        var reasons = health.ReasonsAgainstRestart();
         if (reasons.Count == 0)
             return Respond(context, StatusCodes.Status200OK, "ok\n");
         var text = new StringBuilder("not now\n");
@@ -148,17 +188,8 @@ public static class AdminEndpoints
     {
         if (isReady)
             return "ok";
-        return state == BrokerState.Ready ? "not ready" : NameOf(state);
+        return state == BrokerState.Ready ? "not ready" : Readiness.NameOf(state);
     }
-
-    private static string NameOf(BrokerState state) =>
-        state switch
-        {
-            BrokerState.Starting => "starting",
-            BrokerState.Ready => "ready",
-            BrokerState.Draining => "draining",
-            _ => state.ToString(),
-        };
 
     private static Task Respond(HttpContext context, int status, string text)
     {

@@ -39,6 +39,10 @@ internal sealed partial class ClusterSecret
     /// <summary>The valid secrets, the newest first.</summary>
     internal ImmutableArray<byte[]> Valid { get; private set; }
 
+    /// <summary>Returns the only secret that a broker would have if it started now.</summary>
+    /// <exception cref="BrokerStartException">That broker could not start.</exception>
+    internal byte[] ReadFile() => Encoding.UTF8.GetBytes(_file.ReadFile());
+
     /// <summary>Follows the file until the result is disposed.</summary>
     /// <param name="changed">Called after <see cref="Valid"/> has changed.</param>
     internal IDisposable Watch(Action changed) => _file.Watch(_time, () =>

@@ -82,7 +82,9 @@ internal sealed partial class ReloadedSecret
     )]
     private static partial void ReloadFailed(ILogger logger, string reason);
 
-    private string ReadFile() =>
+    /// <summary>Reads the file, and leaves <see cref="Value"/> unchanged.</summary>
+    /// <exception cref="BrokerStartException">The file is unreadable, or its secret is too short.</exception>
+    internal string ReadFile() =>
         SecretFile.Read(_key, _path) switch
         {
             var secret when System.Text.Encoding.UTF8.GetByteCount(secret) >= _lengthMin => secret,

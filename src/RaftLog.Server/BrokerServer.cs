@@ -336,7 +336,7 @@ public sealed class BrokerServer : IAsyncDisposable
             metrics.State.ReadFrom(new MetricsSource(node, member));
             metrics.Resources.WatchOutOfFiles(() => new ReplicaHealthSnapshot(node, member).OutOfFiles().Count);
             health.Watch(node, member);
-            endpoints.Composition.CreateServices(node, member, metrics, loggers);
+            endpoints.Composition.CreateServices(node, member, health, metrics, loggers);
             await member.JoinAsync(endpoints.Advertised, endpoints.Peer, cancellationToken);
             endpoints.Open();
             return member;

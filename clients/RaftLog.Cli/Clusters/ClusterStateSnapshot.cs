@@ -70,17 +70,16 @@ internal sealed record ClusterStateSnapshot(
 
     /// <exception cref="RaftLogException">The user may not describe the cluster.</exception>
     internal static Task<ClusterStateSnapshot> TakeAsync(AdminClient admin, CancellationToken ct) =>
-        TakeAsync(admin, withRestartCheck: false, ct);
+        TakeAsync(admin, new StatusQuery(Brokers: true), ct);
 
     /// <exception cref="RaftLogException">The user may not describe the cluster.</exception>
     internal static async Task<ClusterStateSnapshot> TakeAsync(
         AdminClient admin,
-        bool withRestartCheck,
+        StatusQuery query,
         CancellationToken ct
     )
     {
         var cluster = await HedgedRead.RunAsync(admin.DescribeClusterAsync, ct);
-        var query = new StatusQuery(Brokers: true, RestartCheck: withRestartCheck);
         var status = await LiveStatus.ReadAsync(admin, query, ct);
 
         // Do not wait for responses that cannot come.

@@ -12,7 +12,15 @@ namespace RaftLog.Admin.Status;
 /// <param name="Topic">The only topic to report; null for all topics.</param>
 /// <param name="Brokers">True to report the brokers, which requires Describe on the cluster.</param>
 /// <param name="RestartCheck">True to also run the restart check on the reported brokers.</param>
-internal sealed record StatusQuery(string? Topic = null, bool Brokers = false, bool RestartCheck = false);
+/// <param name="RestartLeaseFor">
+/// The broker whose restart check also acquires the restart lease, which requires Alter on the cluster.
+/// </param>
+internal sealed record StatusQuery(
+    string? Topic = null,
+    bool Brokers = false,
+    bool RestartCheck = false,
+    int? RestartLeaseFor = null
+);
 
 /// <summary>The live state of a cluster, as sent to the CLI.</summary>
 /// <param name="Controller">The controller, or null if the responding broker has none.</param>
@@ -32,6 +40,9 @@ internal sealed record StatusReport(
 {
     /// <summary>The reasons against a restart, for each broker that ran the requested check.</summary>
     public IReadOnlyDictionary<int, IReadOnlyList<string>>? RestartBlockers { get; init; }
+
+    /// <summary>True if the cluster's format level has the restart lease.</summary>
+    public bool HasRestartLease { get; init; }
 
     /// <summary>Each topic's <c>min.insync.replicas</c> if it exceeds 1, if the restart check was run.</summary>
     public IReadOnlyDictionary<string, int>? InSyncMins { get; init; }

@@ -18,6 +18,7 @@ namespace RaftLog.Server.AdminApi.FanOut;
 /// <param name="Watch">The observation to run before responding.</param>
 /// <param name="Leadership">The query for the partitions that the broker leads.</param>
 /// <param name="RestartCheck">True to include the first reasons against restarting the broker.</param>
+/// <param name="RestartLeaseFor">The broker whose restart check also acquires the restart lease.</param>
 internal sealed record BrokerReportRequest(
     string Principal = "",
     string Address = "",
@@ -27,7 +28,8 @@ internal sealed record BrokerReportRequest(
     EventListQuery? Events = null,
     ObservationRequest? Watch = null,
     LeadershipQuery? Leadership = null,
-    bool RestartCheck = false
+    bool RestartCheck = false,
+    int? RestartLeaseFor = null
 );
 
 internal sealed record GroupListQuery(string? Search, string? State, string? Topic, Paging Paging)

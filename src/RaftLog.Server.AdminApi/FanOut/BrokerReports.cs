@@ -16,6 +16,9 @@ internal sealed class BrokerReports
 {
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>A restart check queries other brokers, and so can wait for them in turn.</summary>
+    private static readonly TimeSpan RestartCheckTimeout = TimeSpan.FromSeconds(5);
+
     private readonly NodeId _selfId;
     private readonly LocalReporter _reporter;
     private readonly AdminPeerCall _peerCall;
@@ -51,7 +54,7 @@ internal sealed class BrokerReports
             PeerJson.Default.BrokerReportRequest
         );
         var responses = await Task.WhenAll(
-            brokers.Select(broker => RequestReportAsync(broker, bytes, query.Watch?.Duration, cancellationToken))
+            brokers.Select(broker => RequestReportAsync(broker, query, bytes, cancellationToken))
         );
         return ([.. responses.OfType<BrokerReport>()], [.. responses.OfType<Gap>()]);
     }
@@ -59,21 +62,21 @@ internal sealed class BrokerReports
     /// <returns>A <c>BrokerReport</c>, or a <c>Gap</c> on failure.</returns>
     private async Task<object> RequestReportAsync(
         BrokerImage broker,
-        byte[] query,
-        TimeSpan? watch,
+        BrokerReportRequest query,
+        byte[] bytes,
         CancellationToken cancellationToken
     )
     {
         // Skip fenced brokers, because a hung broker would delay every request by the full timeout. Diagnostic (watch)
         // requests accept that delay.
-        if (watch is null && broker.IsFenced && broker.Id != _selfId)
+        if (query.Watch is null && broker.IsFenced && broker.Id != _selfId)
             return new Gap(broker.Id.Value, $"Broker {broker.Id} is down.");
         try
         {
             var response = await _peerCall.SendAsync(
                 broker.Id,
-                query,
-                ReportTimeout + watch.GetValueOrDefault(),
+                bytes,
+                query.RestartCheck ? RestartCheckTimeout : ReportTimeout + (query.Watch?.Duration ?? TimeSpan.Zero),
                 cancellationToken
             );
             return JsonSerializer.Deserialize(response.Span, PeerJson.Default.BrokerReport)

@@ -24,6 +24,7 @@ internal sealed class LocalReporter(
     GroupCoordinator coordinator,
     HighWatermarkFetcher highWatermarks,
     MirrorService mirrors,
+    IRestartPermission restart,
     BrokerMetrics metrics
 )
 {
@@ -40,6 +41,9 @@ internal sealed class LocalReporter(
         };
         var caller = callers.Create(client);
         var watch = query.Watch is { } wanted ? await sampler.SampleAsync(wanted, Disk) : null;
+        var restartBlockers = query.RestartCheck
+            ? await (query.RestartLeaseFor == Self ? restart.AcquireLeaseAsync(default) : restart.CheckAsync())
+            : null;
         return new BrokerReport(
             Self,
             query.Vitals ? BuildStatus() : null,
@@ -58,7 +62,7 @@ internal sealed class LocalReporter(
             query.Leadership is { } leadership
                 ? LeadershipReport.Of(member.Metadata, node.Partitions, leadership.IsComplete)
                 : null,
-            query.RestartCheck ? [.. new RestartCheck(node, member).Reasons().Take(RestartBlockersMax)] : null
+            restartBlockers?.Take(RestartBlockersMax).ToList()
         );
     }
 

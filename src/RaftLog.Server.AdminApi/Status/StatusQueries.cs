@@ -14,14 +14,31 @@ namespace RaftLog.Server.AdminApi.Status;
 /// <summary>Serves the live status on the Kafka listeners, so that the CLI needs no admin endpoint for it.</summary>
 internal static class StatusQueries
 {
-    /// <returns>A serialized <see cref="StatusReport"/>, or null if the query is malformed.</returns>
-    internal static async Task<byte[]?> ServeAsync(ApiServices services, ClientIdentity client, string json)
+    /// <returns>A serialized <see cref="StatusReport"/>, or an error.</returns>
+    internal static async Task<(MetadataResult Result, byte[]? Json)> ServeAsync(
+        ApiServices services,
+        ClientIdentity client,
+        string json
+    )
     {
         if (Parse(json) is not { } query)
-            return null;
+            return (new(ErrorCode.InvalidRequest, "RaftLogStatusQuery is not a valid JSON status query."), null);
+        var (image, caller) = (services.Image, services.Callers.Create(client));
+        if (
+            query.RestartLeaseFor is not null
+            && !caller.IsAuthorizedAudited(
+                ApiKey.DescribeCluster,
+                AclOperation.Alter,
+                AclResource.Cluster,
+                IAuthorizer.ClusterName
+            )
+        )
+            return (
+                new(ErrorCode.ClusterAuthorizationFailed, "The restart lease requires Alter on the cluster."),
+                null
+            );
 
         // A client without Describe on the cluster gets this broker's own view, and causes no inter-broker calls.
-        var (image, caller) = (services.Image, services.Callers.Create(client));
         var isOperator = caller.IsAuthorized(AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName);
         var withBrokers = isOperator && query.Brokers;
         var cluster = await LiveClusterState.CollectAsync(
@@ -29,7 +46,11 @@ internal static class StatusQueries
             client,
             image,
             image.Brokers.Values.Where(broker => isOperator || broker.Id == services.Cluster.SelfId),
-            new BrokerReportRequest(Vitals: withBrokers, RestartCheck: withBrokers && query.RestartCheck),
+            new BrokerReportRequest(
+                Vitals: withBrokers,
+                RestartCheck: withBrokers && query.RestartCheck,
+                RestartLeaseFor: query.RestartLeaseFor
+            ),
             CancellationToken.None
         );
         var topics = image
@@ -55,11 +76,12 @@ internal static class StatusQueries
             HeldFormatLevel = withBrokers ? HeldFormatLevel.Of(image) : null,
             Excluded = withBrokers ? cluster.ExcludedFromBalancing : null,
             InSyncMins = withBrokers && query.RestartCheck ? InSyncMinsOf(services, image) : null,
+            HasRestartLease = image.FormatLevel >= ClusterFeatures.RestartLeaseLevel,
             RestartBlockers = cluster
                 .Reports.Where(static each => each.RestartBlockers is not null)
                 .ToDictionary(static each => each.Broker, static each => each.RestartBlockers ?? []),
         };
-        return JsonSerializer.SerializeToUtf8Bytes(report, StatusJson.Default.StatusReport);
+        return (MetadataResult.Done, JsonSerializer.SerializeToUtf8Bytes(report, StatusJson.Default.StatusReport));
     }
 
     private static List<PartitionStatusReport> PartitionsOf(LiveClusterState cluster, TopicImage topic)

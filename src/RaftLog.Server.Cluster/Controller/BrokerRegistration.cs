@@ -209,6 +209,12 @@ internal sealed record SessionOptions
     /// </summary>
     internal TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(6);
 
+    /// <summary>
+    /// Covers the time from the grant of a restart lease to the holder's SIGTERM, its shutdown and its fencing. The
+    /// restart check of every other broker then counts the holder as down.
+    /// </summary>
+    internal TimeSpan RestartLeaseDuration => Timeout * 10;
+
     /// <summary>Time without a controller's response after which a broker treats its metadata as stale.</summary>
     internal TimeSpan ControllerTimeout { get; init; } = TimeSpan.FromSeconds(3);
 

@@ -39,6 +39,16 @@ internal static partial class ControllerLog
     )]
     internal static partial void NoController(ILogger logger, ErrorCode error);
 
+    [LoggerMessage(4038, LogLevel.Information, "Restart lease granted to broker {NodeId}")]
+    internal static partial void RestartLeaseGranted(ILogger logger, int nodeId);
+
+    [LoggerMessage(
+        4039,
+        LogLevel.Information,
+        "Restart lease expired: broker {NodeId} did not register again within {Seconds} s"
+    )]
+    internal static partial void RestartLeaseExpired(ILogger logger, int nodeId, int seconds);
+
     [LoggerMessage(
         4018,
         LogLevel.Warning,

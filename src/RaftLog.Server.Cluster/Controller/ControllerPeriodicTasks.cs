@@ -8,9 +8,9 @@ using RaftLog.Replication;
 namespace RaftLog.Server.Cluster.Controller;
 
 /// <summary>
-/// The controller's periodic tasks, run a few times per second: fences brokers that miss heartbeats, makes new seeds
-/// voters, assigns missing witnesses, and aligns the metadata group's membership with the registered brokers. Idle on
-/// other brokers. Fencing never changes leadership.
+/// The controller's periodic tasks, run a few times per second: fences brokers that miss heartbeats, ends an expired
+/// restart lease, makes new seeds voters, assigns missing witnesses, and aligns the metadata group's membership with
+/// the registered brokers. Idle on other brokers. Fencing never changes leadership.
 /// </summary>
 /// <param name="self">This broker.</param>
 /// <param name="seeds">The broker ids in <c>cluster.seeds</c>.</param>
@@ -24,6 +24,7 @@ internal sealed class ControllerPeriodicTasks(
     StateMachineReplica group,
     MetadataDecider decider,
     BrokerSessions sessions,
+    RestartLeaseKeeper restartLease,
     TimeProvider time,
     ILogger logger
 )
@@ -62,6 +63,7 @@ internal sealed class ControllerPeriodicTasks(
 
         if (image.FormatLevel == 0)
             return;
+        await restartLease.EndIfExpiredAsync(cancellationToken);
         await PromoteSeedsAsync(image, cancellationToken);
         await DropDepartedVotersAsync(image, cancellationToken);
         await ReconcileWitnessesAsync(image, cancellationToken);

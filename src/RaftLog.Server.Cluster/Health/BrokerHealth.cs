@@ -7,9 +7,12 @@ using RaftLog.Server.Observability;
 namespace RaftLog.Server.Cluster.Health;
 
 /// <summary>The broker's lifecycle state and readiness checks.</summary>
-internal sealed class BrokerHealth : IBrokerHealth
+internal sealed class BrokerHealth : IBrokerHealth, IRestartPermission
 {
+    private static readonly IReadOnlyList<string> NotRunning = ["this broker is starting or stopping"];
+
     private volatile BrokerState _state = BrokerState.Starting;
+    private volatile RestartPermission? _restart;
     private readonly Lock _lock = new();
     private (BrokerNode Node, ClusterMember Member)? _watched;
 
@@ -18,6 +21,8 @@ internal sealed class BrokerHealth : IBrokerHealth
         get => _state;
         internal set => _state = value;
     }
+
+    private RestartPermission? Restart => State == BrokerState.Ready ? _restart : null;
 
     public IReadOnlyList<HealthCheck> Checks()
     {
@@ -56,7 +61,7 @@ internal sealed class BrokerHealth : IBrokerHealth
             ),
             IsolationCheck.Run(node, member),
             DiskLatency(node.Host.Disk.Report),
-            .. SigningKeysProblem(node) is { } problem ? (HealthCheck[])[new("signingKeys", false, problem)] : [],
+            .. node.ListenersWithoutKeys() is [_, ..] listeners ? (HealthCheck[])[SigningKeys(listeners)] : [],
             .. Tiering(node, member),
             // These checks do not affect readiness: one failed partition must not take the others out of service, or
             // block an orchestrator forever.
@@ -66,29 +71,27 @@ internal sealed class BrokerHealth : IBrokerHealth
         ];
     }
 
-    /// <summary>Returns the reason that clients with tokens cannot authenticate here, or null.</summary>
-    internal static string? SigningKeysProblem(BrokerNode node) =>
-        node.ListenersWithoutKeys() is [_, ..] listeners
-            ? $"listener {Phrases.List(listeners)} has no OAuth signing keys (JWKS); the broker's log has the reason"
-            : null;
+    public IReadOnlyList<string> ReasonsAgainstRestart() => Restart?.LocalReasons() ?? NotRunning;
 
-    public IReadOnlyList<string> ReasonsAgainstRestart()
-    {
-        if (State != BrokerState.Ready)
-            return ["this broker is starting or stopping"];
-        (BrokerNode Node, ClusterMember Member)? watched;
-        lock (_lock)
-            watched = _watched;
-        return watched is { } broker
-            ? new RestartCheck(broker.Node, broker.Member).Reasons()
-            : ["this broker has not joined a cluster yet"];
-    }
+    Task<IReadOnlyList<string>> IRestartPermission.CheckAsync() => Restart?.CheckAsync() ?? Task.FromResult(NotRunning);
+
+    Task<IReadOnlyList<string>> IRestartPermission.AcquireLeaseAsync(CancellationToken cancellationToken) =>
+        Restart?.AcquireLeaseAsync(cancellationToken) ?? Task.FromResult(NotRunning);
 
     internal void Watch(BrokerNode node, ClusterMember member)
     {
         lock (_lock)
             _watched = (node, member);
+        _restart = new RestartPermission(node, member, this);
+        _restart.Register(node.Calls);
     }
+
+    private static HealthCheck SigningKeys(List<string> listeners) =>
+        new(
+            "signingKeys",
+            false,
+            $"listener {Phrases.List(listeners)} has no OAuth signing keys (JWKS); the broker's log has the reason"
+        );
 
     /// <summary>A broker without an object store has this check only while its partitions need a store.</summary>
     private static HealthCheck[] Tiering(BrokerNode node, ClusterMember member)

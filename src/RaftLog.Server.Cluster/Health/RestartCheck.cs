@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using RaftLog.Admin;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
@@ -13,7 +14,7 @@ namespace RaftLog.Server.Cluster.Health;
 
 /// <summary>
 /// Checks whether this broker's partitions and the cluster metadata would stay available if one more broker stopped,
-/// based on local knowledge. Used between the steps of a rolling restart.
+/// based on local knowledge. <see cref="RestartPermission"/> adds the checks that need the other brokers.
 /// </summary>
 /// <remarks>
 /// Conditions that waiting cannot improve do not block a restart. For example, a single-replica partition is always
@@ -62,7 +63,6 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
         return
         [
             .. PeerCertificate(),
-            .. BrokerHealth.SigningKeysProblem(node) is { } problem ? [problem] : Array.Empty<string>(),
             .. leaderless.Count > 0
                 ? [$"without a leader: {ReplicaHealthSnapshot.FormatNames(leaderless)}"]
                 : Array.Empty<string>(),
@@ -101,8 +101,8 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     private IEnumerable<string> Metadata()
     {
         var status = member.Metadata.Status;
-        if (_image.BrokerInMaintenance() is { IsNone: false } other && other != member.Metadata.SelfId)
-            yield return $"broker {other} is in maintenance mode, and may stop at any time";
+        if (RestartLease.FindConflict(_image, member.Metadata.SelfId) is { } conflict)
+            yield return conflict;
         if (status.Leader.IsNone)
             yield return "the metadata quorum has no leader";
         if (status.ChangesVoters)

@@ -38,6 +38,13 @@ internal interface IPeerNetwork : IPeerTransport, IPeerCalls, IAsyncDisposable
     /// </summary>
     Task WaitForFirstContactAsync();
 
+    /// <summary>
+    /// Tries a new connection to a peer with the secret and certificates that this broker would start with now. Open
+    /// connections prove nothing, because they outlast both.
+    /// </summary>
+    /// <returns>A clause with the reason that a restarted broker could not connect, or null.</returns>
+    Task<string?> CheckRejoinAsync(NodeId peer, CancellationToken cancellationToken);
+
     /// <summary>Sets the cluster id and history. Until then the network carries only RPCs.</summary>
     void BindToCluster(string clusterId, IHistoryCheck history);
 

@@ -98,6 +98,9 @@ internal sealed class MemoryPeers
 
         public Task WaitForFirstContactAsync() => Task.CompletedTask;
 
+        public Task<string?> CheckRejoinAsync(NodeId peer, CancellationToken cancellationToken) =>
+            Task.FromResult<string?>(null); // this network has no credentials
+
         public void ExtendReadTimeout(TimeSpan timeout)
         {
             // An in-memory link has no read timeout.

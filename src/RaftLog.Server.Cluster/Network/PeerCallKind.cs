@@ -39,6 +39,12 @@ internal enum PeerCallKind : byte
     /// </summary>
     DescribeHistory = 6,
 
+    /// <summary>
+    /// Returns the reason that the receiver is not ready, as UTF-8; empty if it is ready. The receiver must support
+    /// <see cref="Configs.ClusterFeatures.RestartLeaseLevel"/>.
+    /// </summary>
+    DescribeReadiness = 7,
+
     /// <summary>To the controller: register a broker.</summary>
     RegisterBroker = 16,
 
@@ -65,6 +71,12 @@ internal enum PeerCallKind : byte
     /// <see cref="Configs.ClusterFeatures.TransactionsLevel"/>.
     /// </summary>
     ConfirmMetadata = 23,
+
+    /// <summary>
+    /// To the controller: grant or renew the caller's restart lease. Requires
+    /// <see cref="Configs.ClusterFeatures.RestartLeaseLevel"/>.
+    /// </summary>
+    AcquireRestartLease = 24,
 
     /// <summary>To the controller: a forwarded Kafka request that only the controller can handle.</summary>
     ForwardRequest = 32,

@@ -100,6 +100,29 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
 
     public Task WaitForFirstContactAsync() => _transport?.WaitForFirstAttemptsAsync() ?? Task.CompletedTask;
 
+    public async Task<string?> CheckRejoinAsync(NodeId peer, CancellationToken cancellationToken)
+    {
+        var transport = _transport ?? throw NotStarted();
+        try
+        {
+            // The files may be on a file system that hangs.
+            var secret = await Task.Run(ReadCredentials, cancellationToken).WaitAsync(cancellationToken);
+            return await transport.TryHandshakeAsync(peer, secret, cancellationToken) is { } failure
+                ? $"this broker could not connect to broker {peer} after a restart: {failure}"
+                : null;
+        }
+        catch (BrokerStartException e)
+        {
+            return $"this broker could not start again: {e.Message.TrimEnd('.')}";
+        }
+
+        byte[]? ReadCredentials()
+        {
+            _tls?.CheckFiles();
+            return _secret?.ReadFile();
+        }
+    }
+
     public void BindToCluster(string clusterId, IHistoryCheck history) => _transport?.BindToCluster(clusterId, history);
 
     public Task OnConnectedAsync(ConnectionContext connection)
@@ -131,7 +154,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     ) =>
         _transport is { } transport
             ? transport.CallAsync(to, kind, request, cancellationToken)
-            : Task.FromException<ReadOnlyMemory<byte>>(new PeerCallException("the network has not been started"));
+            : Task.FromException<ReadOnlyMemory<byte>>(NotStarted());
 
     public async ValueTask DisposeAsync()
     {
@@ -140,4 +163,6 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
         if (_transport is { } transport)
             await transport.DisposeAsync();
     }
+
+    private static PeerCallException NotStarted() => new("the network has not been started");
 }

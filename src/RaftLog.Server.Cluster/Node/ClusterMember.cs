@@ -401,19 +401,28 @@ internal sealed class ClusterMember : IAsyncDisposable
         {
             HoldsFormatLevel = _node.Options.Cluster.HoldFormatLevel,
         }.Register(_node.Calls);
-        ImmutableSortedSet<int> seeds = [.. _node.Options.Cluster.Seeds.Select(static s => s.Id)];
-        return brokerSessions is null
-            ? null
-            : new ControllerPeriodicTasks(
-                _node.Identity.Node,
-                seeds,
-                _state,
-                _group,
-                decider,
-                brokerSessions,
-                _node.Time,
-                _logger
-            );
+        if (brokerSessions is null)
+            return null;
+        var restartLease = new RestartLeaseKeeper(
+            _state,
+            _group,
+            decider,
+            sessions.RestartLeaseDuration,
+            _node.Time,
+            _logger
+        );
+        restartLease.Register(_node.Calls);
+        return new ControllerPeriodicTasks(
+            _node.Identity.Node,
+            [.. _node.Options.Cluster.Seeds.Select(static s => s.Id)],
+            _state,
+            _group,
+            decider,
+            brokerSessions,
+            restartLease,
+            _node.Time,
+            _logger
+        );
     }
 
     private void SubscribeToImages()

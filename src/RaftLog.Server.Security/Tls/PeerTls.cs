@@ -46,6 +46,9 @@ internal sealed class PeerTls : IDisposable
     /// <summary>Polls the files until disposal, so that changes are detected even without new connections.</summary>
     internal void Watch() => _identity.Watch();
 
+    /// <inheritdoc cref="TlsIdentity.CheckFiles"/>
+    internal void CheckFiles() => _identity.CheckFiles();
+
     internal SslServerAuthenticationOptions ServerOptions()
     {
         var credentials = _identity.Current();

@@ -96,6 +96,18 @@ internal sealed class TlsIdentity : IDisposable
         }
     }
 
+    /// <summary>Reloads the files if they changed.</summary>
+    /// <exception cref="BrokerStartException">They are unusable, so a broker could not start with them.</exception>
+    internal void CheckFiles()
+    {
+        lock (_gate)
+        {
+            Current();
+            if (_problem is not null)
+                throw new BrokerStartException(_problem);
+        }
+    }
+
     private void Reload(byte[] digest)
     {
         var renewed = _files.Read(_time.GetUtcNow());

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Protocol;
 using RaftLog.Replication.Time;
@@ -63,7 +64,13 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     /// Creates the handlers for client and forwarded requests. Client connections are not served yet. The handlers are
     /// needed early because this broker may have to act as controller before it is ready.
     /// </summary>
-    internal void CreateServices(BrokerNode node, ClusterMember member, BrokerMetrics metrics, ILoggerFactory loggers)
+    internal void CreateServices(
+        BrokerNode node,
+        ClusterMember member,
+        IRestartPermission restart,
+        BrokerMetrics metrics,
+        ILoggerFactory loggers
+    )
     {
         var groupLogger = loggers.CreateLogger("RaftLog.Server.Groups"); // scripts and log filters depend on this name
         _groupDeadlines = new DeadlineWheel(node.Calendar);
@@ -113,7 +120,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var connections = _connections = CreateConnections(node, handlers, metrics, loggers);
         _authorizer = handlers.Authorizer;
         _mirrors = CreateMirrors(node, member.Metadata, _groups, shares, connections.Apis, metrics, loggers);
-        _apiServices = CreateAdminApi(node, member, handlers, connections.Apis, highWatermarks, metrics);
+        _apiServices = CreateAdminApi(node, member, handlers, connections.Apis, highWatermarks, restart, metrics);
         metrics.Health.ReadFrom(new HealthSampler(_apiServices).SampleAsync);
         if (!node.IsStandalone)
         {
@@ -122,13 +129,15 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             _clocks.Start();
         }
 
-        member.Applying += image =>
-        {
-            var settings = member.Metadata.Configs.BrokerSettings(image);
-            connections.Limiter.Change(settings.MaxConnections, settings.MaxConnectionsPerIp);
-            if (connections.Quotas.ApplyMetadata(image))
-                connections.Connections.UnmuteAll();
-        };
+        member.Applying += image => ApplyClientLimits(connections, member.Metadata.Configs, image);
+    }
+
+    private static void ApplyClientLimits(ConnectionServices connections, ConfigLookup configs, MetadataImage image)
+    {
+        var settings = configs.BrokerSettings(image);
+        connections.Limiter.Change(settings.MaxConnections, settings.MaxConnectionsPerIp);
+        if (connections.Quotas.ApplyMetadata(image))
+            connections.Connections.UnmuteAll();
     }
 
     /// <summary>Passes the admin endpoint its services, so that it starts serving requests.</summary>
@@ -395,6 +404,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         HandlerServices handlers,
         ApiTable apis,
         HighWatermarkFetcher highWatermarks,
+        IRestartPermission restart,
         BrokerMetrics metrics
     )
     {
@@ -414,7 +424,17 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Calls = new ClientCalls(selfId, apis, handlers.Quotas, node.PeerCalls, node.Calls, node.Time),
             Reports = new BrokerReports(
                 selfId,
-                new LocalReporter(node, member, callers, sampler, handlers.Groups, highWatermarks, mirrors, metrics),
+                new LocalReporter(
+                    node,
+                    member,
+                    callers,
+                    sampler,
+                    handlers.Groups,
+                    highWatermarks,
+                    mirrors,
+                    restart,
+                    metrics
+                ),
                 node.PeerCalls,
                 node.Calls,
                 node.Time

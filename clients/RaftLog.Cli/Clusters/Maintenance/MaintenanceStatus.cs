@@ -14,7 +14,7 @@ internal sealed class MaintenanceStatus()
     {
         var snapshot = await ClusterStateSnapshot.TakeAsync(
             await run.ConnectAdminAsync(),
-            withRestartCheck: true,
+            RestartSafety.Query,
             run.Token
         );
         snapshot.RequireStatus().WarnIfStale(run);

@@ -1,4 +1,5 @@
 using RaftLog.Admin;
+using RaftLog.Admin.Status;
 
 namespace RaftLog.Cli.Clusters.Maintenance;
 
@@ -18,6 +19,8 @@ internal sealed record RestartSafety(
     IReadOnlyList<TopicPartition> UnderMinInSync
 )
 {
+    internal static readonly StatusQuery Query = new(Brokers: true, RestartCheck: true);
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     internal bool IsSafe => Blockers.Count == 0;
@@ -64,7 +67,8 @@ internal sealed record RestartSafety(
     internal static async Task<ClusterStateSnapshot> WaitAsync(
         Invocation run,
         AdminClient admin,
-        Func<ClusterStateSnapshot, string?> obstacleOf
+        Func<ClusterStateSnapshot, string?> obstacleOf,
+        int? leaseFor = null
     )
     {
         string? obstacle = null;
@@ -72,7 +76,14 @@ internal sealed record RestartSafety(
         {
             while (true)
             {
-                var snapshot = await ClusterStateSnapshot.TakeAsync(admin, withRestartCheck: true, run.Token);
+                var snapshot = await ClusterStateSnapshot.TakeAsync(
+                    admin,
+                    Query with
+                    {
+                        RestartLeaseFor = leaseFor,
+                    },
+                    run.Token
+                );
                 if ((obstacle = obstacleOf(snapshot)) is null)
                     return snapshot;
                 run.Terminal.Progress(() => $"Waiting: {obstacle}");

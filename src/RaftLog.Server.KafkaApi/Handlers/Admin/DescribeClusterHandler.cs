@@ -32,8 +32,9 @@ internal sealed class DescribeClusterHandler(
         var response = Describe(context, request);
         if (status is null || request.RaftLogStatusQuery.Length == 0 || response.ErrorCode != ErrorCode.None)
             return response;
-        if (await status(context.Client, request.RaftLogStatusQuery) is not { } json)
-            return Failed(context, ErrorCode.InvalidRequest, "RaftLogStatusQuery is not a valid JSON status query.");
+        var (result, json) = await status(context.Client, request.RaftLogStatusQuery);
+        if (!result.Succeeded)
+            return Failed(context, result.Error, result.Message);
         response.RaftLogStatus = json;
         return response;
     }

@@ -35,6 +35,30 @@ public class MaintenanceTests
     }
 
     [Fact]
+    public async Task The_restart_lease_blocks_the_other_brokers_until_its_holder_has_restarted()
+    {
+        await using var live = await LiveCluster.StartAsync(3);
+        var scene = new CliScenario(live);
+        var alice = await OperatorScenario.AliceAsync(scene);
+        await scene.DoAsync("acl add --user alice --operation describe --cluster");
+        (await scene.RunAsync("cluster restart-check --lease")).Fails(ExitCode.UsageError, "exactly one broker id");
+        (await alice.RunAsync("cluster restart-check 2 --lease")).Fails(ExitCode.NotAuthorized, "Alter on the cluster");
+
+        await scene.DoAsync("cluster restart-check 2 --lease --wait");
+
+        var refused = (await scene.RunAsync("cluster restart-check 3 --lease -o json")).Expect(ExitCode.Failed);
+        Assert.StartsWith(
+            "broker 2 holds the restart lease",
+            refused.Items[0].GetProperty("reason").GetString(),
+            StringComparison.Ordinal
+        );
+
+        await live.Cluster[2].CrashAsync();
+        await live.Cluster[2].StartAgainAsync(Ct);
+        await scene.DoAsync("cluster restart-check 3 --lease --wait");
+    }
+
+    [Fact]
     public async Task No_broker_is_safe_to_stop_while_another_is_down()
     {
         await using var live = await LiveCluster.StartAsync(3);
@@ -46,6 +70,7 @@ public class MaintenanceTests
         Assert.Equal([false, false, false], check.Items.Select(static each => each.GetProperty("safe").GetBoolean()));
         (await scene.RunAsync("cluster maintenance enable 2")).Fails(ExitCode.Conflict, "raftlog cluster health");
         (await scene.RunAsync("cluster restart-check 9")).Fails(ExitCode.NotFound, "no broker 9");
+        await scene.DoAsync("cluster restart-check 3 --lease --wait");
         await OperatorScenario.ChangeAsync(scene, "cluster maintenance enable 3");
         await ShowsAsync(scene, "3 yes 0 no");
     }

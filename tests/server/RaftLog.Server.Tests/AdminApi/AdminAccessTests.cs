@@ -7,6 +7,8 @@ using Microsoft.AspNetCore.Http;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi;
 using RaftLog.Server.Configuration;
+using RaftLog.Server.Hosting;
+using RaftLog.Server.Observability;
 using RaftLog.Server.Security.Authentication;
 using RaftLog.Server.Tests.Configuration;
 using RaftLog.Server.Tests.Security;
@@ -274,6 +276,39 @@ public sealed class AdminAccessTests : IDisposable
         );
 
         Assert.Equal(status, await StatusAsync(broker, path, host));
+    }
+
+    [Fact]
+    public async Task The_restart_lease_needs_a_user_with_Alter_or_a_client_on_the_same_machine()
+    {
+        await using var broker = await StartAsync();
+        var routes = AdminEndpoints.CreateHandler(new BrokerMetrics(new(), Names.ForMetrics()), broker.Health);
+
+        foreach (
+            var (address, origin) in (List<(string, string?)>)[("192.0.2.1", null), ("::1", "http://page.example")]
+        )
+        {
+            var anonymous = new DefaultHttpContext
+            {
+                Request =
+                {
+                    Method = "PUT",
+                    Path = "/restartz",
+                    Headers = { Origin = origin },
+                },
+                Connection = { RemoteIpAddress = IPAddress.Parse(address) },
+            };
+            await routes(anonymous);
+            Assert.Equal(StatusCodes.Status403Forbidden, anonymous.Response.StatusCode);
+            Assert.False(AdminEndpoints.IsProbe(anonymous.Request));
+        }
+
+        Assert.Equal(HttpStatusCode.OK, await PutAsync(login: null));
+        Assert.Equal(HttpStatusCode.OK, await PutAsync(Basic("admin", "first-secret")));
+        Assert.Equal(HttpStatusCode.Forbidden, await PutAsync(new("Bearer", Token)));
+
+        async Task<HttpStatusCode> PutAsync(AuthenticationHeaderValue? login) =>
+            (await GetAsync(broker, "/restartz", login, HttpMethod.Put)).Status;
     }
 
     private static BrokerOptions OnLoopback() =>

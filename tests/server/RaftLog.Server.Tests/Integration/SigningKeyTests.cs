@@ -29,7 +29,6 @@ public sealed class SigningKeyTests
         Uri[] urls =
         [
             new($"http://{server.AdminEndpoint}/readyz"),
-            new($"http://{server.AdminEndpoint}/restartz"),
             new($"http://{server.AdminEndpoint}/api/v1/topics"),
             new($"{broker.SchemaRegistryUrl}/subjects"),
         ];
