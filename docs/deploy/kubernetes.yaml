@@ -115,9 +115,9 @@ spec:
         # The cluster autoscaler would end preStop's wait after 10 minutes.
         cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
     spec:
-      # One year, so that preStop does not give up. After a shorter limit, the broker stops even if partitions go offline.
-      # Add 30 s to such a limit: after SIGTERM, the broker transfers its leaderships and drains.
-      terminationGracePeriodSeconds: 31536000
+      # preStop waits for up to 12 hours. The broker then stops even if partitions go offline, and has 30 s to transfer its leaderships.
+      # Karpenter ignores the disruption budget of a pod whose grace period exceeds its node's, which is 24 hours in EKS Auto Mode.
+      terminationGracePeriodSeconds: 43230
       # Service link variables such as RAFTLOG_PORT are not broker configuration.
       enableServiceLinks: false
       automountServiceAccountToken: false
@@ -189,8 +189,9 @@ spec:
             httpGet: { path: /readyz, port: admin }
             periodSeconds: 5
             timeoutSeconds: 5
-          # A rolling update or node drain waits until this broker is safe to stop. The wait also ends if the broker serves no client:
-          # it refuses connections (curl's exit code 7), or is still starting, as when it cannot join the cluster.
+          # A rolling update or node drain waits until this broker holds the restart lease. The wait also ends if the broker serves no
+          # client: it refuses connections (curl's exit code 7), or is still starting, as when it cannot join the cluster.
+          # Releases up to 0.4.0 have no lease and respond with 405, so only their restart check is used.
           # To end the wait: kubectl exec POD -- sh -c ': >/tmp/stop'
           lifecycle:
             preStop:
@@ -198,7 +199,15 @@ spec:
                 command:
                   - sh
                   - -c
-                  - until curl -ksf -m 5 http://localhost:9644/restartz || [ $? = 7 ] || [ "$(curl -ks -m 5 http://localhost:9644/startupz)" = starting ] || [ -e /tmp/stop ]; do sleep 1; done
+                  - |-
+                    timeout 43200 sh -c 'may_stop() {
+                      case $(curl -ks -m 30 -o /dev/null -w "%{http_code}" -X PUT http://localhost:9644/restartz; echo " $?") in
+                        "200 0" | *" 7") return 0 ;;
+                        "405 0") curl -ksf -m 5 http://localhost:9644/restartz && return 0 ;;
+                      esac
+                      [ "$(curl -ks -m 5 http://localhost:9644/startupz)" = starting ] || [ -e /tmp/stop ]
+                    }
+                    until may_stop; do sleep 1; done'
           volumeMounts:
             - { name: data, mountPath: /var/lib/raftlog }
             - { name: configuration, mountPath: /etc/raftlog }

@@ -169,6 +169,7 @@ check "another configuration has another ConfigMap" test "$(query default 'kind(
 check "replicas=0 keeps the load balancers" same secure zero '[kind("Service")]'
 check "stopped=true keeps the load balancers of all brokers" same four stopped '[kind("Service")], spec.template'
 check "stopped=true runs no pod" query stopped 'spec.replicas == 0'
+check "the grace period is below that of an EKS Auto Mode node" query default 'pod.terminationGracePeriodSeconds < 86400'
 check "a limit for preStop sets the grace period" query limited \
   'pod.terminationGracePeriodSeconds == 630 and (container.lifecycle.preStop.exec.command[2] | startswith("timeout 600 "))'
 check "the pod options reach the pod" query pod \

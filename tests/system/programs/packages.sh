@@ -155,7 +155,7 @@ image() {
   enter alone "${entry[@]}"
   start "$work" "${entering[@]}"
   check "image: start without a variable, produce, consume" round_trip inside alone raftlog
-  check "image: has what the preStop hook of kubernetes.yaml takes" inside alone timeout 60 sh -c 'sleep 0 && until curl -sf http://localhost:9644/restartz; do sleep 1; done'
+  check "image: has what the preStop hook of kubernetes.yaml takes" inside alone timeout 60 sh -c 'sleep 0 && until curl -sf -X PUT http://localhost:9644/restartz; do sleep 1; done'
   check "image: the data is in the volume" test -d "$work/alone/var/lib/raftlog/data"
   check "image: SIGTERM ends it with code 0" stop broker
 

@@ -14,7 +14,9 @@ holdFormatLevel: true     # keeps a downgrade possible after an upgrade; false o
 replicas: 3               # the number of brokers; 0 stops the cluster too
 stopped: false            # true stops all pods, and keeps the volumes and Services
 drainedBrokers: []        # the ids that you have drained; required to lower replicas
-safeRestartTimeoutSeconds: 0  # after this time, a terminating broker stops even if partitions go offline; 0: no limit
+# After this time, a terminating broker stops even if partitions go offline; 0: no limit. Karpenter ignores the disruption
+# budget of a pod whose grace period exceeds its node's, which is 24 hours in EKS Auto Mode.
+safeRestartTimeoutSeconds: 43200
 seeds: 3                  # 3 or 5: the first pods are the metadata voters; do not change after installation
 clusterSecret: ""         # a secret with the key cluster.secret; default: the name of the StatefulSet
 clusterDomain: cluster.local

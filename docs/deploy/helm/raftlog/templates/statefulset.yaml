@@ -7,7 +7,7 @@
 {{- if not (or .Values.tls.secret .Values.podMonitor.enabled) }}
   {{- $annotations = merge $annotations (dict "prometheus.io/scrape" "true" "prometheus.io/port" "9644") }}
 {{- end }}
-{{- $wait := printf `until curl -ksf -m 5 %s://localhost:9644/restartz || [ $? = 7 ] || [ "$(curl -ks -m 5 %s://localhost:9644/startupz)" = starting ] || [ -e /tmp/stop ]; do sleep 1; done` $scheme $scheme }}
+{{- $wait := include "raftlog.preStop" $scheme }}
 {{- $gracePeriod := 31536000 }}
 {{- with .Values.safeRestartTimeoutSeconds }}
   {{- $wait = printf "timeout %d sh -c '%s'" (int .) $wait }}
