@@ -6,6 +6,7 @@ using RaftLog.Chaos.Power;
 using RaftLog.Chaos.Queues;
 using RaftLog.Chaos.Racks;
 using RaftLog.Chaos.Releases;
+using RaftLog.Chaos.Restarts;
 using RaftLog.Chaos.Soak;
 using RaftLog.Chaos.Tiering;
 using RaftLog.Chaos.Transactions;
@@ -110,6 +111,16 @@ internal static class Suites
         ),
         new("clients", "Kills leaders under kcat, kafkajs and kafka-python.", [Kills.Default(5)], run =>
             new ClientsSuite(run.Broker, run.Get(Kills), run.Verdict).RunAsync()
+        ),
+        new(
+            "rolling-restarts",
+            "Restarts brokers in turn under librdkafka and Java clients, which must not stall.",
+            [Rounds.Default(10), Seed],
+            async run =>
+            {
+                using var suite = new RollingRestartsSuite(run.Broker, run.Get(Rounds), run.Get(Seed), run.Verdict);
+                await suite.RunAsync();
+            }
         ),
         new(
             "compaction",
