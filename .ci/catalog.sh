@@ -1,7 +1,8 @@
 # The suites of `.ci/run full`, `release` and `search`, by part. These prefixes describe a suite:
-#   job=release      it runs once per release: a variant of another suite, another platform, or the packages
+#   job=release      it runs once per release: a variant of another suite, another platform, the packages, or a resource limit
 #   job=search       it tries fresh seeds for about a minute. `full` runs it once, and `search` repeats it
 #   alone=true       it measures time or needs idle CPUs. The other suites run in pairs
+#   early=true       it is deterministic and builds nothing, so it uses the CPU time that the native builds leave
 #   tools="TOOL..."  it needs these tools (install_tool)
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # jobs.sh reads the variables, and sets $seed.
@@ -10,7 +11,7 @@
 parts=(tests simulator client_model clients interop packages arm64 storage cluster operations kubernetes)
 
 # The previous release's commit and highest format level.
-previous_commit=511c4669 previous_level=8
+previous_commit=bcabc252 previous_level=9
 
 chaos=$PWD/tests/system/RaftLog.Chaos/bin/Release/net10.0/RaftLog.Chaos
 snippets=$PWD/tests/system/RaftLog.Snippets/bin/Release/net10.0/RaftLog.Snippets
@@ -28,13 +29,16 @@ building=(flock "$cache/build.lock")
 
 part_tests() {
   run "named tests find planted bugs" "${building[@]}" "$bug_bank" tests
-  alone=true tools="s3 azurite schema-clients" run "dotnet test, slow tests included" \
-    env RAFTLOG_TEST_SEED="$seed" RAFTLOG_TEST_SCALE=10 .ci/dotnet-test -p:Tier=all
-  job=search run "fuzzer" "$fuzzer" --seed "$seed" --executions 2000000
+  job=search early=true run "fuzzer" "$fuzzer" --seed "$seed" --executions 2000000
+  local alone=true tools="s3 azurite schema-clients" all_tests=(RAFTLOG_TEST_SEED="$seed" .ci/dotnet-test -p:Tier=all)
+  run "dotnet test, slow tests included" env "${all_tests[@]}"
+  job=release run "dotnet test, with ten times the inputs" env RAFTLOG_TEST_SCALE=10 "${all_tests[@]}"
 }
 
 part_simulator() {
-  local regression
+  run "clusters" "${building[@]}" "$simulator" ci --draw "$seed" --events 2000000
+  job=release run "clusters, ten million events" "${building[@]}" "$simulator" ci --draw "$seed" --events 10000000
+  local regression early=true
   for regression in 90 766 933 823549750; do run "share groups, seed $regression" "$simulator" shares --seed $regression --events 10000; done
   run "full disks, seed 1009884953" "$simulator" disks --seed 1009884953
   job=search run "share groups" "$simulator" shares --seeds "$(seeds 100)" --events 10000
@@ -44,7 +48,6 @@ part_simulator() {
   # Only seeds from these values on have every disk fault, and tiered storage.
   job=search run "cluster seeds" "$simulator" --seeds "$(seeds 100 5000000000000000)"
   job=search run "tiering" "$simulator" --seeds "$(seeds 100 10000000000000000)"
-  run "clusters" "${building[@]}" "$simulator" ci --draw "$seed" --events 10000000
 }
 
 part_client_model() {
@@ -57,7 +60,8 @@ part_clients() {
   chaos "disposing .NET clients while brokers die" disposals --rounds 1000 --seed "$seed" --slack 3
   run "snippets of the manual" $programs/isolated "$snippets" run
   job=release run "samples" "${building[@]}" bash $programs/samples.sh "$broker"
-  tools=postgres run "the outbox and the inbox with PostgreSQL" bash $programs/outbox.sh "$broker" "$cli"
+  tools=postgres run "the outbox and the inbox with PostgreSQL" bash $programs/outbox.sh "$broker" "$cli" 10000
+  job=release tools=postgres run "the outbox and the inbox, 50,000 transfers" bash $programs/outbox.sh "$broker" "$cli" 50000
   job=release run "Wolverine outbox" bash $programs/wolverine.sh "$broker"
   job=release run "packages for .NET 8" "${building[@]}" bash $programs/net8.sh
 }
@@ -105,7 +109,7 @@ part_storage() {
   run "full disks in a cluster" bash $programs/full-disks.sh "$broker" "$cli"
   chaos "disk faults in a cluster" disk-faults
   alone=true chaos "a slow disk and a hung disk" slow-disk
-  alone=true chaos "memory" memory --seconds 20
+  job=release alone=true chaos "memory" memory --seconds 20
   alone=true chaos "a memory budget of 128 MiB, three brokers" memory-budget --budget-mib 128 --brokers 3
   job=release alone=true chaos "a memory budget of 256 MiB" memory-budget --budget-mib 256
   job=release alone=true chaos "a memory budget of 1 GiB" memory-budget --budget-mib 1024
@@ -128,19 +132,20 @@ part_cluster() {
   chaos "two wiped seeds" wiped-seeds
   chaos "a rolled-back disk" rolled-back
   chaos "a lost majority" lost-majority
-  alone=true chaos "saturated links between brokers" thin-link
+  job=release alone=true chaos "saturated links between brokers" thin-link
   chaos "fetching from followers" follower-fetch --rounds 3
-  alone=true chaos "many partitions" many-partitions --partitions 300 --slack 5
+  job=release alone=true chaos "many partitions" many-partitions --partitions 300 --slack 5
   alone=true chaos "coordinator failover" group-failover --groups 300 --kills 3 --slack 3
   job=release chaos "transactions" transactions --plan short --seed "$seed" --slack 5
   chaos "queues with poison records" queues
-  alone=true chaos "queues with delayed records" delays
+  job=release alone=true chaos "queues with delayed records" delays
   tools=s3 chaos "all features at once" soak --minutes 5 --seed "$seed"
 }
 
 part_operations() {
   chaos "a rolling upgrade from the previous release" upgrade --previous-broker "$previous_broker" --format-level "$previous_level"
   job=release chaos "a downgrade to the previous release" downgrade --previous-broker "$previous_broker" --cli "$cli"
+  alone=true chaos "rolling restarts under stock clients" rolling-restarts --seed "$seed"
   chaos "replacing a broker" growth
   chaos "the balancer fills a new broker and replaces a lost one" balancer
   job=release chaos "the loss of any rack" racks --seed "$seed" --cli "$cli"
@@ -170,6 +175,6 @@ run() { "$action" "$part: $1" "${@:2}"; }
 
 # for_each_suite FUNCTION: calls FUNCTION NAME COMMAND... for every suite, with its prefixes as variables.
 for_each_suite() {
-  local action=$1 part job=full alone=false tools=""
+  local action=$1 part job=full alone=false early=false tools=""
   for part in "${parts[@]}"; do "part_$part"; done
 }

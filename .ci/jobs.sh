@@ -87,6 +87,7 @@ prepare() {
   installation=$!
   build -p:Strict=false
   wait "$installation"
+  for_each_suite run_if_early
   commands=$(for_each_suite print_command)
   [[ $commands != *"$broker"* ]] || publish broker "$broker"
   [[ $commands != *"$cli"* ]] || publish clients/RaftLog.Cli "$cli" clients
@@ -97,6 +98,12 @@ print_command() { ! is_selected "$1" || echo "${*:2}"; }
 skip_without_previous_broker() {
   [[ $(print_command "$@") == *"$previous_broker"* ]] || return 0
   skip "$1" "needs commit $previous_commit, which a shallow clone lacks (git fetch --unshallow)"
+  deselect "$1"
+}
+
+run_if_early() {
+  $early && is_selected "$1" || return 0
+  background_suite "$1" nice -n 19 "${@:2}"
   deselect "$1"
 }
 
