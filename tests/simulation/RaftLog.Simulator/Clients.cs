@@ -41,6 +41,9 @@ internal sealed class Clients(
     private long _nextProducerId = 100_000;
     private int _values;
 
+    /// <summary>The consumers' reads of the object store that have not completed.</summary>
+    internal int PendingRemoteReads { get; private set; }
+
     internal long AcknowledgementsOf(int group)
     {
         var sum = 0L;
@@ -376,7 +379,12 @@ internal sealed class Clients(
         var from = status.LogStartOffset + world.Random.NextInt64(room);
         var read = partition.ReadFromDisk(from, 4000, atLeastOne: true, onlyStable: false);
         if (read.Status == ReadStatus.Remote)
+        {
+            PendingRemoteReads++;
             read = await partition.Tiering.ReadAsync(from, 4000, atLeastOne: true, onlyStable: false);
+            PendingRemoteReads--;
+        }
+
         if (read.Status is ReadStatus.StorageError or ReadStatus.Corrupt && node.IsCorruptionExpected[group])
             world.Statistics.Sometimes("damage found by a reader");
         using var batches = read.Batches;

@@ -78,6 +78,8 @@ internal static class RegressionSeeds
         (10000000000000915, 2000),
         // A full tiered leader applies an uncommitted trim that covers the start of an open transaction.
         (10000000000000440, 20_000),
+        // The final read of a tiered log waits behind 200 consumers that share a cache of five blocks.
+        (10000000045678321, 20_000),
         // Read errors at startup hide the chain seed of a sealed segment, whose intact entries then seem corrupt.
         (5000000000000045, 5000),
         // A hung disk delays the write that would show free space.

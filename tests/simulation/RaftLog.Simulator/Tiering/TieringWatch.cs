@@ -19,6 +19,12 @@ internal sealed class TieringWatch(
 {
     private const int LateMsMax = 3000;
 
+    /// <summary>
+    /// The delay that each earlier read can cause. Loads take turns, a read needs pages, a footer and a block, and
+    /// each load can wait a second for room in a small cache.
+    /// </summary>
+    private const int EarlierReadMsMax = 4000;
+
     /// <summary>The groups that reported a loss of committed entries, which may have included catalogs.</summary>
     private readonly HashSet<int> _givenUp = [];
 
@@ -46,7 +52,7 @@ internal sealed class TieringWatch(
         foreach (var (node, partition) in Leaders())
         {
             var read = World.Start(node, () => ReadAllAsync(partition, history(partition.Id)));
-            if (!runUntil(limitMs, () => read.IsCompleted))
+            if (!runUntil(limitMs + (clients.PendingRemoteReads * EarlierReadMsMax), () => read.IsCompleted))
                 throw new ViolationException("RetainedOffsetsAreReadable", $"reading {partition.Id} does not end");
             read.GetAwaiter().GetResult();
         }
