@@ -103,7 +103,7 @@ skip_without_previous_broker() {
 
 run_if_early() {
   $early && is_selected "$1" || return 0
-  background_suite "$1" nice -n 19 "${@:2}"
+  background_suite "$1" nice -n 10 "${@:2}"
   deselect "$1"
 }
 
