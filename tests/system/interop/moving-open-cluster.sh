@@ -73,13 +73,16 @@ clients_advance() {
   for user in "${!topic_of[@]}"; do soon has_read_more "$user" $(($(wc -l 2>/dev/null <"$user.read") + 3)) || return; done
 }
 
-# The consumers stop first, so that their groups have records left to read in RaftLog.
+has_read_all() { [ "$(wc -l <"$1.read")" = "$(kcat -C -b "$old" -t "${topic_of[$1]}" -e -q | wc -l)" ]; }
+
+# A consumer stops only when it is idle, because kcat commits a record that arrives with SIGTERM without printing it.
+# More records follow, so that its group has some left to read in RaftLog.
 stop_clients() {
   local user
-  for user in "${!topic_of[@]}"; do stop "$user-consumer" || return; done
   touch switch
   for user in "${!topic_of[@]}"; do
-    wait "${pids[$user-producer]}" && (echo last | with_login "$user" kcat -P -t "${topic_of[$user]}") || return
+    wait "${pids[$user-producer]}" && soon has_read_all "$user" && stop "$user-consumer" &&
+      (printf 'last-%s\n' {1..9} | with_login "$user" kcat -P -t "${topic_of[$user]}" -X sticky.partitioning.linger.ms=0) || return
   done
 }
 
