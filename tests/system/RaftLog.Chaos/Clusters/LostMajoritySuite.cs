@@ -1,9 +1,12 @@
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
 /// Two of a partition's three brokers are lost permanently, while the metadata quorum survives. Kafka's tool forces an
 /// unclean election of the third (docs/operating/lost-majority.md). The partition is re-replicated to empty brokers,
-/// and a lost disk that returns does no harm.
+/// and a lost disk that returns is rejected. After its broker is unregistered, that disk does no harm.
 /// </summary>
 internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict verdict)
 {
@@ -55,7 +58,7 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
             cluster.Wipe(i);
             Directory.Move(OldDisk(cluster, i), cluster.DataDir(i));
             acknowledged += await NumberedRecords.ProduceAsync(cluster, Topic, (2 * Records) + i, 1);
-            await cluster.StartAsync(i);
+            await UndoReplacementAsync(cluster, i);
             verdict.Check(
                 $"the lost disk of broker {i + 1} is filled again when it returns",
                 view.WaitUntilWhole(Topic, 3, WholeMax),
@@ -104,6 +107,30 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
                 )
             );
         verdict.Check("the controller says first which offsets may be missing", told == 1, $"{told} lines");
+    }
+
+    /// <summary>Starts a broker on the directory that an empty one has replaced.</summary>
+    private async Task UndoReplacementAsync(ChaosCluster cluster, int index)
+    {
+        var rejected = cluster.Launch(index);
+        await rejected.WaitForExitAsync(WholeMax);
+        verdict.Check(
+            $"the lost disk of broker {index + 1} does not take its id back",
+            File.ReadLines(cluster.LogOf(index))
+                .Any(static line => line.Contains("was replaced: another", StringComparison.Ordinal)),
+            $"exit code {rejected.ExitCode}"
+        );
+        var response = await KafkaCall.RoundTripAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(
+            cluster.BootstrapOf(0),
+            new UnregisterBrokerRequest { BrokerId = index + 1 },
+            0
+        );
+        verdict.Check(
+            $"broker {index + 1} is unregistered",
+            response.ErrorCode == ErrorCode.None,
+            $"{response.ErrorCode}"
+        );
+        await cluster.StartAsync(index);
     }
 
     private static string OldDisk(ChaosCluster cluster, int broker) => cluster.DataDir(broker) + ".lost";
