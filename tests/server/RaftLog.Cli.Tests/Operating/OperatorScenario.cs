@@ -9,6 +9,7 @@ internal static class OperatorScenario
             ["cluster health"] = new() { More = ["--wait"] }, // other tests create topics
             ["cluster node drain"] = new() { OwnBrokers = 4, Prepare = After("cluster health --wait") },
             ["cluster node remove"] = new() { OwnBrokers = 4, Prepare = RetireFourthAsync },
+            ["cluster restart-check"] = new() { OwnBrokers = 3 },
             ["cluster maintenance enable"] = new() { OwnBrokers = 3 },
             ["cluster balancer enable"] = new() { OwnBrokers = 1 },
             ["cluster balancer exclude"] = new() { OwnBrokers = 3 },
