@@ -161,6 +161,8 @@ internal static class AcceptanceTable
                 new(Nats3, one),
                 Criterion.Rate(1.3, 2)
             ),
+            LeaderAck("bulk-acks-1", bulk, Criterion.Throughput(0.85, 1)),
+            LeaderAck("one-acks-1", one, Criterion.Rate(0.85, 1)),
             Transactions("txn-20", transactions with { Producers = 20 }),
             Transactions("txn-20-v1", transactions with { Producers = 20, TransactionProtocol = 1 }),
             new(
@@ -249,6 +251,16 @@ internal static class AcceptanceTable
             Level = "flush.messages=1",
             Configs = Config("flush.messages", "1"),
         };
+
+    /// <summary>acks=1 is a weaker guarantee than acks=all, so it must not be slower.</summary>
+    private static AcceptanceCase LeaderAck(string key, Workload workload, Criterion speed) =>
+        new(
+            key,
+            $"{workload.Family}, acks=1 / acks=all",
+            new(RaftLog3, Fsynced(workload) with { AcksAll = false }),
+            new(RaftLog3, Fsynced(workload)),
+            speed
+        );
 
     private static AcceptanceCase Transactions(string key, Workload workload) =>
         new(

@@ -36,8 +36,8 @@ internal sealed class ClientProduce : ILoad
         _producer = new ProducerBuilder<Null, byte[]>(
             new ProducerConfig(Brokers.Of(system))
             {
-                Acks = Acks.All,
-                EnableIdempotence = true,
+                Acks = workload.AcksAll ? Acks.All : Acks.Leader,
+                EnableIdempotence = workload.AcksAll,
                 LingerMs = workload.LingerMs,
                 BatchSize = workload.BatchBytes,
                 BatchNumMessages = 1_000_000,

@@ -24,7 +24,7 @@ internal sealed class RawProduce : ILoad
         (_workload, _topic, _frames) = (
             workload,
             topic,
-            new ProduceFrames(topic, acks: -1, workload.RecordBytes, workload.BatchBytes)
+            new ProduceFrames(topic, (short)(workload.AcksAll ? -1 : 1), workload.RecordBytes, workload.BatchBytes)
         );
 
     public long Records => Volatile.Read(ref _records);

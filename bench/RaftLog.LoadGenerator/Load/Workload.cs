@@ -57,6 +57,9 @@ internal sealed record Workload
     /// <summary>The label of that durability level in the tables.</summary>
     internal string Level { get; init; } = "as shipped";
 
+    /// <summary>False for acks=1, which <see cref="Driver.Client"/> and the raw producers support.</summary>
+    internal bool AcksAll { get; init; } = true;
+
     /// <summary>The linger time for <see cref="Driver.Client"/> and <see cref="Driver.Failover"/>.</summary>
     internal int LingerMs { get; init; } = 2;
 
@@ -130,5 +133,5 @@ internal sealed record Workload
     }
 
     /// <summary>Runs with the same name and system are rounds of one measurement.</summary>
-    internal string Name => $"{Family}, {Level}";
+    internal string Name => $"{Family}, {Level}{(AcksAll ? "" : ", acks=1")}";
 }
