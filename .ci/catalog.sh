@@ -8,7 +8,8 @@
 # shellcheck disable=SC2034,SC2154 # jobs.sh reads the variables, and sets $seed.
 . .ci/prerequisites.sh
 
-parts=(tests simulator client_model clients interop packages arm64 storage cluster operations kubernetes)
+# `tests` and `simulator` are apart, because the second would wait for the build lock of the first.
+parts=(tests client_model clients interop simulator packages arm64 storage cluster operations kubernetes)
 
 # The previous release's commit and highest format level.
 previous_commit=bcabc252 previous_level=9
