@@ -31,6 +31,11 @@ public abstract class MissingTopicTests(BrokerUnderTest broker)
                 (await client.Core.Metadata.RequestTopicAsync(topic, mayCreate: false, Ct)).Topic is not null
             );
             await admin.Admin.DeleteTopicAsync(topic, Ct);
+
+            // Kafka's broker applies the deletion later. A reader that starts earlier retries until its timeout.
+            await Waiting.UntilAsync(async () =>
+                (await admin.Core.Metadata.RequestTopicAsync(topic, mayCreate: false, Ct)).Topic is null
+            );
         }
 
         var reading = client
