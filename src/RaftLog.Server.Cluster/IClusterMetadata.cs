@@ -30,8 +30,8 @@ internal interface IClusterMetadata
     /// </summary>
     bool IsStale { get; }
 
-    /// <inheritdoc cref="BrokerAbsences.IsRecent"/>
-    bool HasRecentlyOmittedBroker { get; }
+    /// <summary>May lag behind <see cref="Image"/>.</summary>
+    RecentBrokers RecentBrokers { get; }
 
     /// <summary>
     /// True when this broker considers itself the controller, so metadata changes are decided locally instead of

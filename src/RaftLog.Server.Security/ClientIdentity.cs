@@ -41,17 +41,17 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
     /// </summary>
     internal long? FirstStaleResponse { get; set; }
 
-    /// <summary>
-    /// True in the part of a transaction in which the client may hang until it is disconnected. Thread-safe.
-    /// </summary>
-    internal bool MayHang
-    {
-        get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
-    }
-
     /// <summary>The client's self-reported library (KIP-511); null until reported.</summary>
     internal (string Name, string Version)? Software { get; set; }
+
+    /// <summary>Confluent's bindings report their own name. Other bindings keep librdkafka's, or add it.</summary>
+    internal bool IsLibrdkafka =>
+        Software is var (name, version)
+        && (
+            name.StartsWith("confluent-kafka-", StringComparison.Ordinal)
+            || name.Contains("rdkafka", StringComparison.Ordinal)
+            || version.Contains("rdkafka", StringComparison.Ordinal)
+        );
 
     /// <summary>The first <c>client.id</c> seen on this connection, truncated; null until a request has one.</summary>
     internal string? Id { get; private set; }

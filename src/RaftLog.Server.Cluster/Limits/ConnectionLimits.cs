@@ -94,12 +94,6 @@ internal sealed record ConnectionLimits
     public TimeSpan SweepInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The idle timeout of a client that may hang until it is disconnected. librdkafka looks up a coordinator again
-    /// only after it has waited for a second.
-    /// </summary>
-    public TimeSpan HangTimeout { get; init; } = TimeSpan.FromSeconds(2);
-
-    /// <summary>
     /// The maximum number of elements in a request, as counted by <see cref="Protocol.KafkaReader.Elements"/>.
     /// Exceeding it closes the connection. This limits the cost of a request: <c>RequestCostTests</c> checks that each
     /// element needs a bounded amount of memory, CPU time and response bytes.

@@ -83,13 +83,13 @@ internal sealed class ClusterMember : IAsyncDisposable
             HoldsFormatLevel = node.Options.Cluster.HoldFormatLevel,
         };
         _reports = new LeaderReports(node.IsStandalone ? null : node.Host, _state, calls, node.Time, _logger);
-        var absences = new BrokerAbsences(node.Time);
-        _applier.Applying += absences.Apply;
+        var recent = new RecentBrokers(node.Time);
+        _applier.Applying += recent.Apply;
         SubscribeToImages();
         Metadata = new ClusterMetadata(_state, _group, _applier, decider, calls, _registration, configs, self, _logger)
         {
             Host = node.Host,
-            Absences = absences,
+            RecentBrokers = recent,
         };
         Balancer = new Balancer(
             Metadata,

@@ -82,9 +82,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     /// <summary>The host that tracks the peers' heartbeats and the disk.</summary>
     internal required ReplicationHost Host { private get; init; }
 
-    internal required BrokerAbsences Absences { private get; init; }
-
-    public bool HasRecentlyOmittedBroker => Absences.IsRecent;
+    public required RecentBrokers RecentBrokers { get; init; }
 
     private bool HasLostController => _registration.IsControllerUnreachable && !IsController;
 

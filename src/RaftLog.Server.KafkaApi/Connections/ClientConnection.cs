@@ -47,7 +47,6 @@ internal sealed class ClientConnection
     private int _frameChargedBytes;
     private int _closeReason = -1;
     private volatile bool _awaitsMemory;
-    private volatile bool _isDrainPostponed;
 
     internal ClientConnection(ConnectionContext transport, ClientIdentity client, ConnectionServices services)
     {
@@ -124,15 +123,9 @@ internal sealed class ClientConnection
         _transport.Abort();
     }
 
-    /// <summary>
-    /// Lets in-flight requests finish, then closes. A client that may hang keeps its connection until the hang timeout,
-    /// because an earlier disconnect would not wake it.
-    /// </summary>
+    /// <summary>Lets in-flight requests finish, then closes.</summary>
     internal void Drain()
     {
-        _isDrainPostponed = Client.MayHang;
-        if (_isDrainPostponed)
-            return;
         End(ConnectionCloseReason.Drained);
         _responses.CompleteEarly();
     }
@@ -149,8 +142,6 @@ internal sealed class ClientConnection
     /// <summary>Closes the connection if the client has exceeded a timeout. Thread-safe.</summary>
     internal void CheckTimeouts()
     {
-        if (_isDrainPostponed)
-            Drain();
         var options = _services.Options;
         var frameStarted = Interlocked.Read(ref _frameStartedTimestamp);
         if (Client.Sasl is { } authenticator && authenticator.UnauthenticatedTime > options.AuthenticationTimeout)
@@ -176,7 +167,7 @@ internal sealed class ClientConnection
             _responses.InFlight == 0
             && HasPassed(
                 Math.Max(Interlocked.Read(ref _lastActivityTimestamp), _responses.LastBusyTimestamp),
-                Client.MayHang ? options.HangTimeout : options.IdleTimeout
+                options.IdleTimeout
             )
         )
         {

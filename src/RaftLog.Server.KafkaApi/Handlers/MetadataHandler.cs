@@ -38,6 +38,9 @@ internal sealed class MetadataHandler(
     /// <summary>A response with more partitions takes milliseconds, and is not built on the socket thread.</summary>
     private const int InlinePartitionsMax = 2000;
 
+    /// <summary>librdkafka 2.10 introduced both this version and the forgetting of unlisted brokers.</summary>
+    private const short ForgetsBrokersFromVersion = 13;
+
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(5);
 
     protected override Task<Func<MetadataResponse>> PrepareAsync(RequestContext context, MetadataRequest request)
@@ -242,10 +245,7 @@ internal sealed class MetadataHandler(
                 : OperationBits.NotRequested,
         };
 
-        // All brokers are fenced while the whole cluster stops. librdkafka forgets every broker that is not listed, and
-        // with none left it never reconnects.
-        var isAllFenced = !ReachableBrokers.On(image, context.Client.Listener).Any();
-        foreach (var (broker, endpoint) in ReachableBrokers.On(image, context.Client.Listener, withFenced: isAllFenced))
+        foreach (var (broker, endpoint) in BrokersToList(context, request, image))
         {
             response.Brokers.Add(
                 new MetadataResponse.Broker
@@ -259,6 +259,28 @@ internal sealed class MetadataHandler(
         }
 
         return response;
+    }
+
+    /// <summary>
+    /// Omits fenced brokers, as Kafka does, except where that would stall librdkafka. It forgets each broker that is
+    /// not listed, and then never reconnects if none is left. A transactional producer also waits forever for a
+    /// forgotten broker that it has cached as a group's coordinator (librdkafka issue 5511).
+    /// </summary>
+    private IEnumerable<(BrokerImage Broker, BrokerEndpoint Endpoint)> BrokersToList(
+        RequestContext context,
+        MetadataRequest request,
+        MetadataImage image
+    )
+    {
+        var listener = context.Client.Listener;
+
+        // Producers name their topics. Admin calls that contact every broker name none, and must not get a stopped one.
+        if (context.Version >= ForgetsBrokersFromVersion && context.Client.IsLibrdkafka && request.Topics is [_, ..])
+            return ReachableBrokers.Among(
+                image.Brokers.Values.UnionBy(cluster.RecentBrokers.All, static b => b.Id),
+                listener
+            );
+        return ReachableBrokers.On(image, listener, withFenced: !ReachableBrokers.On(image, listener).Any());
     }
 
     private void AddAll(RequestContext context, MetadataRequest request, MetadataImage image, MetadataResponse response)

@@ -14,12 +14,15 @@ internal static class ReachableBrokers
         MetadataImage image,
         string listener,
         bool withFenced = false
+    ) => Among(image.Brokers.Values.Where(broker => withFenced || !broker.IsFenced), listener);
+
+    internal static IEnumerable<(BrokerImage Broker, BrokerEndpoint Endpoint)> Among(
+        IEnumerable<BrokerImage> brokers,
+        string listener
     )
     {
-        foreach (var broker in image.Brokers.Values)
+        foreach (var broker in brokers)
         {
-            if (broker.IsFenced && !withFenced)
-                continue;
             if (broker.FindEndpoint(listener) is { } endpoint)
                 yield return (broker, endpoint);
         }

@@ -66,7 +66,7 @@ internal sealed class TestClusterMetadata : IClusterMetadata
 
     public bool IsStale { get; set; }
 
-    public bool HasRecentlyOmittedBroker { get; set; }
+    public RecentBrokers RecentBrokers { get; set; } = new(TimeProvider.System);
 
     /// <summary>Handles calls to a remote controller. When null, the calls are rejected.</summary>
     internal PeerCall? RemoteController { get; set; }
@@ -199,6 +199,9 @@ internal sealed class TestClusterMetadata : IClusterMetadata
     /// <summary>Fences a broker.</summary>
     internal void Fence(int id) => Decide(machine => machine.DecideFenceBroker(new NodeId(id), fenced: true));
 
+    internal void Unregister(int id) =>
+        Assert.True(Decide(machine => machine.DecideUnregisterBroker(new NodeId(id))).Succeeded);
+
     /// <summary>Creates a topic on given brokers, one list per partition.</summary>
     internal void CreateOn(string topic, params int[][] replicas)
     {
@@ -237,6 +240,7 @@ internal sealed class TestClusterMetadata : IClusterMetadata
 
             // As in the broker, the committed image is published before the partitions are updated.
             Image = _machine.Image;
+            RecentBrokers.Apply(Image);
             _applied(before, Image);
             return decision.Result;
         }

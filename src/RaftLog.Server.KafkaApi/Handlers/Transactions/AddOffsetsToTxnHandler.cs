@@ -4,7 +4,6 @@ using RaftLog.Coordination.Transactions;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Cluster;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.CoordinatorRuntime.Transactions;
 using RaftLog.Server.KafkaApi.Requests;
@@ -20,7 +19,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 /// </remarks>
 internal sealed class AddOffsetsToTxnHandler(
     IAuthorizer authorizer,
-    IClusterMetadata cluster,
     GroupCoordinator groups,
     TransactionService transactions,
     ILogger logger
@@ -46,14 +44,9 @@ internal sealed class AddOffsetsToTxnHandler(
         var response = await transactions.Coordinator.DecideAsync(
             new JoinTransaction(request.TransactionalId, producer, [partition], Adds: true)
         );
-        if (response.Error != ErrorCode.None)
-            return BuildErrorResponse(context, request, response.Error);
-
-        // librdkafka now contacts its cached group coordinator. If that broker has left the metadata meanwhile, the
-        // producer waits until any of its connections changes state (librdkafka issue 5511). It can still send
-        // AddPartitionsToTxn meanwhile, so only EndTxn proves that it does not hang.
-        context.Client.MayHang = cluster.HasRecentlyOmittedBroker;
-        return new AddOffsetsToTxnResponse();
+        return response.Error == ErrorCode.None
+            ? new AddOffsetsToTxnResponse()
+            : BuildErrorResponse(context, request, response.Error);
     }
 
     protected override AddOffsetsToTxnResponse BuildErrorResponse(

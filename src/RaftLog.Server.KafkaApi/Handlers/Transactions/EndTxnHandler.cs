@@ -27,7 +27,6 @@ internal sealed class EndTxnHandler(
 
     protected override async Task<EndTxnResponse> ProcessAsync(RequestContext context, EndTxnRequest request)
     {
-        context.Client.MayHang = false;
         if (!Producers.MayUseTransactionalId(authorizer, transactions, context, request.TransactionalId))
             return BuildErrorResponse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
         var producer = new ProducerIdentity(request.ProducerId, request.ProducerEpoch);

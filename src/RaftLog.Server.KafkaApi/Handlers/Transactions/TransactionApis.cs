@@ -30,7 +30,7 @@ internal static class TransactionApis
             ),
             Concurrent(
                 ApiKey.AddOffsetsToTxn,
-                new AddOffsetsToTxnHandler(authorizer, cluster, services.Groups, transactions, logger),
+                new AddOffsetsToTxnHandler(authorizer, services.Groups, transactions, logger),
                 OnTransactionalId(Write),
                 OnGroup(Read)
             ),

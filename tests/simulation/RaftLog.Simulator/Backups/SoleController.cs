@@ -43,7 +43,7 @@ internal sealed class SoleController : IClusterMetadata, IMetadataQuorum
 
     public bool IsStale => false;
 
-    public bool HasRecentlyOmittedBroker => false;
+    public RecentBrokers RecentBrokers => throw new NotSupportedException();
 
     public bool IsController => true;
 

@@ -1,5 +1,7 @@
+using Microsoft.Extensions.Time.Testing;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
@@ -90,6 +92,51 @@ public sealed class MetadataTests
         var response = await AskAsync(client, Named("t"), 13);
 
         Assert.Equal(1, Assert.Single(response.Brokers).NodeId);
+    }
+
+    [Theory]
+    [InlineData("librdkafka", "2.16.0", 13, true)]
+    [InlineData("confluent-kafka-dotnet", "2.16.0", 13, true)]
+    [InlineData("waterdrop", "v2.8.4-librdkafka-v2.11.0", 13, true)]
+    [InlineData("librdkafka", "2.8.0", 12, false)]
+    [InlineData("apache-kafka-java", "4.3.1", 13, false)]
+    public async Task A_fenced_broker_is_listed_only_for_a_librdkafka_that_names_topics(
+        string software,
+        string softwareVersion,
+        short version,
+        bool isListed
+    )
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await ConnectAsAsync(broker, software, softwareVersion);
+        await client.CreateTopicAsync("t");
+        broker.Cluster.Register(2);
+        broker.Cluster.Fence(2);
+
+        Assert.Equal(isListed ? [1, 2] : [1], BrokerIds(await AskAsync(client, Named("t"), version)));
+        Assert.Equal([1], BrokerIds(await AskAsync(client, new MetadataRequest { Topics = [] }, version)));
+        Assert.Equal([1], BrokerIds(await AskAsync(client, new MetadataRequest { Topics = null }, version)));
+    }
+
+    [Fact]
+    public async Task A_removed_broker_is_listed_for_as_long_as_librdkafka_caches_a_coordinator()
+    {
+        var clock = new FakeTimeProvider();
+        await using var broker = await TestBroker.StartAsync();
+        broker.Cluster.RecentBrokers = new RecentBrokers(clock);
+        using var client = await ConnectAsAsync(broker, "librdkafka", "2.16.0");
+        await client.CreateTopicAsync("t");
+        broker.Cluster.Register(2);
+        clock.Advance(RecentBrokers.Memory);
+        broker.Cluster.Fence(2);
+        broker.Cluster.Unregister(2);
+
+        clock.Advance(RecentBrokers.Memory - TimeSpan.FromSeconds(1));
+        broker.Cluster.Register(3);
+        Assert.Equal([1, 3, 2], BrokerIds(await AskAsync(client, Named("t"), 13)));
+
+        clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal([1, 3], BrokerIds(await AskAsync(client, Named("t"), 13)));
     }
 
     [Fact]
@@ -195,6 +242,16 @@ public sealed class MetadataTests
             Assert.Single((await AskAsync(client, Named("secret"), 9)).Topics).ErrorCode
         );
     }
+
+    private static async Task<RawClient> ConnectAsAsync(TestBroker broker, string software, string version)
+    {
+        var client = await broker.ConnectAsync();
+        var request = new ApiVersionsRequest { ClientSoftwareName = software, ClientSoftwareVersion = version };
+        await client.RoundTripAsync(ApiKey.ApiVersions, request, 3);
+        return client;
+    }
+
+    private static List<int> BrokerIds(MetadataResponse response) => [.. response.Brokers.Select(static b => b.NodeId)];
 
     private static MetadataRequest Named(params string[] names) =>
         new()
