@@ -269,7 +269,13 @@ internal sealed class HostedBroker : IAsyncDisposable
             OpenDisk = location => new FaultyDisk(_memory ?? _node?.Disk ?? new PosixDisk(location), Faults.Disk),
             RequestFaults = Faults.Requests,
             BootId = _memory is null ? null : string.Create(CultureInfo.InvariantCulture, $"boot-{_boots}"),
-            DiskThreads = (_memory ?? _node?.Disk) is MemoryDisk ? DiskThreads : null,
+            TuneLimits = limits =>
+                (_memory ?? _node?.Disk) is MemoryDisk
+                    ? limits with
+                    {
+                        Threads = limits.Threads with { Flush = DiskThreads, Commit = 1, Read = DiskThreads },
+                    }
+                    : limits,
             OpenPeerNetwork = _node?.OpenNetwork,
             Sessions = _node is null ? null : _sessions,
             FormatLevelMax = _formatLevelMax,

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.IO.Pipelines;
 using RaftLog.Net.Polling;
 
@@ -9,7 +8,7 @@ namespace RaftLog.Net;
 /// again. A client that keeps sending would therefore starve the thread's other sockets, including those that carry
 /// broker heartbeats. Each connection's read loop has one instance.
 /// </summary>
-public sealed class ThreadTimeSlice
+public sealed class ThreadTimeSlice(TimeProvider time)
 {
     /// <summary>A connection does not yield before it has processed this many bytes in a row.</summary>
     private const long BytesMin = 64 << 10;
@@ -19,8 +18,8 @@ public sealed class ThreadTimeSlice
     /// </summary>
     private static readonly TimeSpan YieldDelay = TimeSpan.FromMilliseconds(1);
 
-    private static readonly long SocketThreadTicks = Stopwatch.Frequency / 20;
-    private static readonly long PoolThreadTicks = Stopwatch.Frequency / 500;
+    private static readonly TimeSpan SocketThreadSlice = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PoolThreadSlice = TimeSpan.FromMilliseconds(2);
 
     /// <summary>The connection that this thread served last.</summary>
     [ThreadStatic]
@@ -31,7 +30,7 @@ public sealed class ThreadTimeSlice
     private bool _isRunning;
 
     /// <summary>Returns null for a reader that limits its turns by itself.</summary>
-    public static ThreadTimeSlice? For(PipeReader input) => input is PolledReader ? null : new();
+    public static ThreadTimeSlice? For(PipeReader input, TimeProvider time) => input is PolledReader ? null : new(time);
 
     /// <summary>Starts a new slice, because the connection is about to release its thread and wait for data.</summary>
     public void Restart() => _isRunning = false;
@@ -46,7 +45,7 @@ public sealed class ThreadTimeSlice
     {
         if (_last != this || !_isRunning)
         {
-            (_last, _isRunning, _since, _bytes) = (this, true, Stopwatch.GetTimestamp(), bytes);
+            (_last, _isRunning, _since, _bytes) = (this, true, time.GetTimestamp(), bytes);
             return default;
         }
 
@@ -54,7 +53,7 @@ public sealed class ThreadTimeSlice
         if (_bytes < BytesMin)
             return default;
         var isPoolThread = Thread.CurrentThread.IsThreadPoolThread;
-        if (Stopwatch.GetTimestamp() - _since < (isPoolThread ? PoolThreadTicks : SocketThreadTicks))
+        if (time.GetElapsedTime(_since) < (isPoolThread ? PoolThreadSlice : SocketThreadSlice))
             return default;
         _last = null;
         return new ValueTask(isPoolThread ? YieldAsync() : Task.Delay(YieldDelay));

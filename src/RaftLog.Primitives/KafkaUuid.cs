@@ -10,11 +10,14 @@ public static class KafkaUuid
     /// <summary>
     /// Returns a random uuid whose text does not begin with a dash, which Kafka's tools would parse as an option.
     /// </summary>
-    public static Guid NewTypeable()
+    public static Guid NewTypeable() => NewTypeable(Guid.NewGuid);
+
+    /// <inheritdoc cref="NewTypeable()"/>
+    public static Guid NewTypeable(Func<Guid> newGuid)
     {
         while (true)
         {
-            var value = Guid.NewGuid();
+            var value = newGuid();
             if (value.ToKafkaString()[0] != '-')
                 return value;
         }

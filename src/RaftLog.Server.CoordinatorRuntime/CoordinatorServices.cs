@@ -20,6 +20,8 @@ internal sealed record CoordinatorServices
 
     public required TimeProvider Time { get; init; }
 
+    public RandomSource Random { get; init; } = RandomSource.System;
+
     /// <summary>Whether the wall clock can currently be trusted.</summary>
     public Func<bool> IsDateTrusted { get; init; } = static () => true;
 

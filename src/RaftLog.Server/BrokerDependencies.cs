@@ -1,9 +1,13 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Configs;
 using RaftLog.PeerProtocol;
+using RaftLog.Replication;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Controller;
+using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Cluster.Node;
+using RaftLog.Server.Hosting;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Objects;
@@ -54,10 +58,18 @@ public sealed class BrokerDependencies
     /// <summary>The number of brokers that share the limits of this process.</summary>
     internal int BrokersInProcess { get; init; } = 1;
 
-    /// <summary>
-    /// The number of disk writer threads, and also of reader threads. Null derives it from the CPU count.
-    /// </summary>
-    internal int? DiskThreads { get; init; }
+    /// <summary>Adjusts the limits that were derived from the machine.</summary>
+    internal Func<ResourceLimits, ResourceLimits> TuneLimits { get; init; } = static limits => limits;
+
+    internal Func<ReplicationOptions, ReplicationOptions> TuneReplication { get; init; } = static options => options;
+
+    /// <summary>Supplies the threads that wait for the disk. Null starts real threads.</summary>
+    internal Func<IDiskThreads>? StartDiskThreads { get; init; }
+
+    internal RandomSource Random { get; init; } = RandomSource.System;
+
+    /// <summary>Creates the listeners for clients and the admin API. Null selects sockets.</summary>
+    internal Func<ILoggerFactory, IUnboundEndpoints>? OpenEndpoints { get; init; }
 
     /// <summary>
     /// Opens the disk rooted at an absolute path. Null selects the real filesystem. Not called for an in-memory broker.
@@ -67,6 +79,8 @@ public sealed class BrokerDependencies
     /// <summary>Replaces the store that <c>tiering.url</c> names. Null opens that store.</summary>
     internal IObjectStore? ObjectStore { get; init; }
 
+    internal TimeProvider EffectiveTime => Time ?? TimeProvider.System;
+
     internal NodeDependencies ForNode() =>
         new(
             Calendar,
@@ -75,7 +89,9 @@ public sealed class BrokerDependencies
             FormatLevelMax,
             BootId,
             OwnsProcess,
-            DiskThreads,
+            StartDiskThreads,
+            Random,
+            TuneReplication,
             OpenDisk,
             ObjectStore
         );

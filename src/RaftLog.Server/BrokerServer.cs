@@ -43,6 +43,7 @@ public sealed class BrokerServer : IAsyncDisposable
             endpoints.SocketBlocks,
             node.Limits.Memory,
             node.OwnsProcess,
+            node.Time,
             _logger
         );
     }
@@ -98,7 +99,7 @@ public sealed class BrokerServer : IAsyncDisposable
         {
             try
             {
-                return await StartOnceAsync(options, dependencies, cancellationToken);
+                return await StartOnceAsync(options, dependencies ?? new(), cancellationToken);
             }
             catch (MetadataSupersededException)
             {
@@ -175,38 +176,32 @@ public sealed class BrokerServer : IAsyncDisposable
 
     private static async Task<BrokerServer> StartOnceAsync(
         BrokerOptions options,
-        BrokerDependencies? dependencies,
+        BrokerDependencies dependencies,
         CancellationToken cancellationToken
     )
     {
-        var time = dependencies?.Time ?? TimeProvider.System;
+        var time = dependencies.EffectiveTime;
         var metrics = new BrokerMetrics(options.Metrics, Names.ForMetrics(), time);
         var loggers = new RateLimitedLogger(
-            new EventHistoryLogger(dependencies?.LoggerFactory ?? NullLoggerFactory.Instance, metrics.History),
+            new EventHistoryLogger(dependencies.LoggerFactory ?? NullLoggerFactory.Instance, metrics.History),
             time
         );
         var health = new BrokerHealth();
-        var limits = ResourceLimits.Detect(options, dependencies?.BrokersInProcess ?? 1);
-        var listensToPeers = !PeerListener.IsStandalone(options) && dependencies?.OpenPeerNetwork is null;
+        var limits = dependencies.TuneLimits(ResourceLimits.Detect(options, dependencies.BrokersInProcess));
+        var listensToPeers = !PeerListener.IsStandalone(options) && dependencies.OpenPeerNetwork is null;
         var endpointsTask = Task.Run(
             () =>
-                new UnboundEndpoints(options, limits, listensToPeers, metrics, health, time, loggers)
+                dependencies.OpenEndpoints?.Invoke(loggers)
+                ?? new UnboundEndpoints(options, limits, listensToPeers, metrics, health, time, loggers)
                 {
-                    RequestFaults = dependencies?.RequestFaults,
+                    RequestFaults = dependencies.RequestFaults,
                 },
             CancellationToken.None
         );
         try
         {
             var node = StartError.Wrap(() =>
-                BrokerNode.Open(
-                    options,
-                    limits,
-                    (dependencies ?? new BrokerDependencies()).ForNode(),
-                    metrics,
-                    time,
-                    loggers
-                )
+                BrokerNode.Open(options, limits, dependencies.ForNode(), metrics, time, loggers)
             );
             return await StartAsync(node, endpointsTask, metrics, health, loggers, cancellationToken);
         }
@@ -223,7 +218,7 @@ public sealed class BrokerServer : IAsyncDisposable
 
     private static async Task<BrokerServer> StartAsync(
         BrokerNode node,
-        Task<UnboundEndpoints> endpointsTask,
+        Task<IUnboundEndpoints> endpointsTask,
         BrokerMetrics metrics,
         BrokerHealth health,
         RateLimitedLogger loggers,

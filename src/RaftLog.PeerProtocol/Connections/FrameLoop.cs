@@ -22,7 +22,7 @@ internal sealed class FrameLoop(PeerInput input, PeerFrameReceiver frames, Liven
     /// <summary>The bytes of one read must still be in the CPU cache when their checksum is computed.</summary>
     private const int InPlaceBytesMax = 256 << 10;
 
-    private readonly ThreadTimeSlice? _timeSlice = ThreadTimeSlice.For(input.Pipe);
+    private readonly ThreadTimeSlice? _timeSlice = ThreadTimeSlice.For(input.Pipe, TimeProvider.System);
 
     /// <summary>Runs until the other end closes between two frames.</summary>
     /// <exception cref="PeerProtocolException">The peer sent an invalid frame.</exception>

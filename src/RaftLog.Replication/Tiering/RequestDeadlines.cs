@@ -1,3 +1,4 @@
+using RaftLog.Primitives;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Tiering;
@@ -11,15 +12,15 @@ namespace RaftLog.Replication.Tiering;
 internal sealed class RequestDeadlines(TimeProvider time)
 {
     private readonly Lock _lock = new();
-    private readonly LinkedList<(CancellationTokenSource Source, TimeSpan Limit)> _oldestFirst = [];
+    private readonly LinkedList<(TimeoutSource Source, TimeSpan Limit)> _oldestFirst = [];
 
     /// <summary>Runs a request, and cancels it after <paramref name="limit"/> without progress.</summary>
     internal async Task RunAsync(Func<CancellationToken, Task> request, TimeSpan limit, CancellationToken stopping)
     {
         stopping.ThrowIfCancellationRequested();
-        using var deadline = new CancellationTokenSource(limit, time);
+        using var deadline = new TimeoutSource(limit, time);
         using var stop = stopping.Register(deadline.Cancel);
-        LinkedListNode<(CancellationTokenSource, TimeSpan)> node;
+        LinkedListNode<(TimeoutSource, TimeSpan)> node;
         lock (_lock)
             node = _oldestFirst.AddLast((deadline, limit));
         try
@@ -35,12 +36,12 @@ internal sealed class RequestDeadlines(TimeProvider time)
         }
     }
 
-    private void RestartFrom(LinkedListNode<(CancellationTokenSource Source, TimeSpan Limit)> first)
+    private void RestartFrom(LinkedListNode<(TimeoutSource Source, TimeSpan Limit)> first)
     {
         lock (_lock)
         {
             for (var node = first; node?.List is not null; node = node.Next)
-                node.Value.Source.CancelAfter(node.Value.Limit);
+                node.Value.Source.Restart(node.Value.Limit);
         }
     }
 }

@@ -48,6 +48,8 @@ internal sealed record ApiServices
 
     public required TimeProvider Time { get; init; }
 
+    public required RandomSource Random { get; init; }
+
     /// <summary>The clock for record timestamps and transaction ages.</summary>
     public required TimeProvider Calendar { get; init; }
 

@@ -33,7 +33,7 @@ internal static class RecordWriter
         var count = topic.Partitions.Length;
         var partition = ApiRequest.PartitionOf(
             topic,
-            record.Partition ?? (key is null ? Random.Shared.Next(count) : Murmur2.PartitionOf(key, count))
+            record.Partition ?? (key is null ? request.Services.Random.Next(count) : Murmur2.PartitionOf(key, count))
         );
 
         var produceRequest = new ProduceRequest

@@ -28,6 +28,7 @@ internal sealed class ControllerRpcHandler(
     BrokerClocks clocks,
     ImmutableSortedSet<int> voters,
     string clusterId,
+    RandomSource random,
     ILogger logger
 )
 {
@@ -41,7 +42,7 @@ internal sealed class ControllerRpcHandler(
         dispatcher.RegisterController(PeerCallKind.AllocateProducerIds, async (from, _, token) =>
             ProducerIdBlockCodec.Encode(
                 await decider.DecideAsync(
-                    m => m.DecideAllocateProducerIds(from.Node, (ulong)Random.Shared.NextInt64()),
+                    m => m.DecideAllocateProducerIds(from.Node, (ulong)(random.NextInt64() & long.MaxValue)),
                     token
                 )
             )
@@ -50,7 +51,9 @@ internal sealed class ControllerRpcHandler(
         {
             ImmutableArray<NewTopic> topics =
             [
-                .. TopicNamesCodec.Decode(request).Select(name => new NewTopic { Name = name, Id = NewTopicId() }),
+                .. TopicNamesCodec
+                    .Decode(request)
+                    .Select(name => new NewTopic { Name = name, Id = random.NewTopicId() }),
             ];
             return CreatedTopicsCodec.Encode(
                 await decider.DecideAsync(m => m.DecideAutoCreateTopics(topics, SeedsOf(m)), token)
@@ -61,7 +64,10 @@ internal sealed class ControllerRpcHandler(
             if (TopicNamesCodec.Decode(request) is not [var name])
                 throw new MalformedMessageException("Expected exactly one topic in the request.");
             return CreatedTopicsCodec.Encode([
-                await decider.DecideAsync(m => m.DecideCreateInternalTopic(name, NewTopicId(), SeedsOf(m)), token),
+                await decider.DecideAsync(
+                    m => m.DecideCreateInternalTopic(name, random.NewTopicId(), SeedsOf(m)),
+                    token
+                ),
             ]);
         });
         dispatcher.RegisterController(PeerCallKind.ConfirmTopicDeletions, async (from, request, token) =>
@@ -81,16 +87,6 @@ internal sealed class ControllerRpcHandler(
                 ? ReadOnlyMemory<byte>.Empty
                 : throw new MetadataUnavailableException(ErrorCode.NotController)
         );
-    }
-
-    internal static Guid NewTopicId()
-    {
-        while (true)
-        {
-            var id = Guid.NewGuid();
-            if (TopicNames.IsUsableId(id))
-                return id;
-        }
     }
 
     /// <summary>

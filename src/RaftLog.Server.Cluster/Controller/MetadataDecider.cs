@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
@@ -12,6 +11,7 @@ internal sealed class MetadataDecider(
     MetadataState state,
     StateMachineReplica group,
     PayloadPool payloads,
+    RandomSource random,
     ILogger logger
 )
 {
@@ -33,7 +33,7 @@ internal sealed class MetadataDecider(
         var decision = new MetadataDecision<TResult>(
             state.Machine,
             payloads,
-            KeepsLineage ? m => LineageDecisions.ExtendOnRaise(m.Image, decide(m), NewLineageId) : decide,
+            KeepsLineage ? m => LineageDecisions.ExtendOnRaise(m.Image, decide(m), random.NextInt64) : decide,
             logger
         );
         group.Submit(decision);
@@ -46,9 +46,7 @@ internal sealed class MetadataDecider(
         CancellationToken cancellationToken
     ) =>
         DecideAsync(
-            KeepsLineage ? m => LineageDecisions.Extend(m.Image, decide(m), NewLineageId()) : decide,
+            KeepsLineage ? m => LineageDecisions.Extend(m.Image, decide(m), random.NextInt64()) : decide,
             cancellationToken
         );
-
-    private static long NewLineageId() => BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
 }

@@ -63,6 +63,7 @@ internal sealed class MemoryReclaimer : IDisposable
         SocketBlockPool socketBlocks,
         MemoryBudget budget,
         bool ownsProcess,
+        TimeProvider time,
         ILogger logger
     )
     {
@@ -74,12 +75,7 @@ internal sealed class MemoryReclaimer : IDisposable
             logger
         );
         _tailCache = tailCache;
-        _timer = TimeProvider.System.CreateTimer(
-            static state => ((MemoryReclaimer)state!).Run(),
-            this,
-            Interval,
-            Interval
-        );
+        _timer = time.CreateTimer(static state => ((MemoryReclaimer)state!).Run(), this, Interval, Interval);
     }
 
     public void Dispose() => _timer.Dispose();

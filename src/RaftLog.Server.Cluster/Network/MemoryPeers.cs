@@ -1,12 +1,8 @@
 using System.Collections.Concurrent;
-using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
-
-#pragma warning disable IDE0005 // The CLI also compiles this file, and has this namespace as a global using.
-#pragma warning restore IDE0005
 
 namespace RaftLog.Server.Cluster.Network;
 
@@ -14,8 +10,10 @@ namespace RaftLog.Server.Cluster.Network;
 /// An in-process network between brokers. Messages arrive in order and are dropped on cut links. As on the real
 /// network, brokers of different clusters or histories cannot communicate.
 /// </summary>
-internal sealed class MemoryPeers
+/// <param name="wire">Null delivers without a delay.</param>
+internal sealed class MemoryPeers(IPeerWire? wire = null)
 {
+    private readonly IPeerWire _wire = wire ?? new ImmediateWire();
     private readonly ConcurrentDictionary<NodeId, Port> _ports = [];
     private readonly ConcurrentDictionary<(NodeId From, NodeId To), bool> _cuts = [];
 
@@ -72,7 +70,6 @@ internal sealed class MemoryPeers
 
     private sealed class Port(MemoryPeers network, PeerIdentity self) : IPeerNetwork
     {
-        private readonly ConcurrentDictionary<NodeId, Channel<Action>> _queues = [];
         private readonly CancellationTokenSource _closed = new();
         private readonly ConcurrentDictionary<NodeId, Guid> _acceptedIncarnations = [];
         private volatile IHistoryCheck? _history;
@@ -113,7 +110,7 @@ internal sealed class MemoryPeers
         public void NotifyUnreachable(NodeId peer)
         {
             if (IsUp)
-                QueueOf(peer).Writer.TryWrite(() => _receiver?.PeerUnreachable(peer, isDisconnected: true));
+                network._wire.Send(peer, Self.Node, () => _receiver?.PeerUnreachable(peer, isDisconnected: true));
         }
 
         public void Start(IPeerReceiver receiver, IPeerCallHandler calls) => (_receiver, _calls) = (receiver, calls);
@@ -182,7 +179,7 @@ internal sealed class MemoryPeers
             CancellationToken cancellationToken
         )
         {
-            await Task.Yield();
+            await network._wire.TravelAsync(Self.Node, to).WaitAsync(cancellationToken);
             if (network.Reach(this, to, isCall: true) is not { } port)
                 throw new PeerCallException("connection refused");
             network.Calls.AddOrUpdate((PeerCallKind)kind, 1, static (_, n) => n + 1);
@@ -197,6 +194,7 @@ internal sealed class MemoryPeers
                     .AsTask()
                     .WaitAsync(either.Token)
                     .ConfigureAwait(false);
+                await network._wire.TravelAsync(to, Self.Node).WaitAsync(either.Token);
                 return network.Reach(this, to, isCall: true) is null
                     ? throw new PeerCallException("connection reset")
                     : response;
@@ -212,8 +210,6 @@ internal sealed class MemoryPeers
             if (_closed.IsCancellationRequested)
                 return ValueTask.CompletedTask;
             _closed.Cancel();
-            foreach (var queue in _queues.Values)
-                queue.Writer.TryComplete();
             network.Closed(this);
             return ValueTask.CompletedTask;
         }
@@ -228,18 +224,13 @@ internal sealed class MemoryPeers
         private void PostRange(Port to, RaftGroupId group, RaftMessage message, List<LogEntry> range) =>
             Post(to, group, message with { LastIndex = range[^1].LastIndex }, [.. range]);
 
-        private void Post(Port to, RaftGroupId group, RaftMessage message, LogEntry[] entries)
-        {
-            var isQueued = Enqueue(to, () =>
+        private void Post(Port to, RaftGroupId group, RaftMessage message, LogEntry[] entries) => Enqueue(to, () =>
             {
                 if (network.Reach(this, to.Self.Node, isCall: false) == to)
                     to._receiver!.Deliver(group, message, entries);
                 else
                     Release(message, entries);
             });
-            if (!isQueued)
-                Release(message, entries);
-        }
 
         private static void Release(in RaftMessage message, LogEntry[] entries)
         {
@@ -248,17 +239,6 @@ internal sealed class MemoryPeers
             message.Chunk?.Release();
         }
 
-        private bool Enqueue(Port to, Action delivery) => QueueOf(to.Self.Node).Writer.TryWrite(delivery);
-
-        private Channel<Action> QueueOf(NodeId to) => _queues.GetOrAdd(to, static node =>
-            {
-                var queue = Channel.CreateUnbounded<Action>(new UnboundedChannelOptions { SingleReader = true });
-                _ = Task.Run(async () =>
-                {
-                    await foreach (var delivery in queue.Reader.ReadAllAsync().ConfigureAwait(false))
-                        delivery();
-                });
-                return queue;
-            });
+        private void Enqueue(Port to, Action arrive) => network._wire.Send(Self.Node, to.Self.Node, arrive);
     }
 }

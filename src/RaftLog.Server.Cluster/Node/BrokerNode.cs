@@ -49,6 +49,7 @@ internal sealed class BrokerNode
     {
         (Options, Limits, _storage, Time, Calendar) = (options, limits, storage, time, dependencies.Calendar ?? time);
         Logger = loggers.CreateLogger("RaftLog.Server");
+        Random = dependencies.Random;
         var memory = limits.Memory;
         Payloads = new PayloadPool(memory.IdleBufferBytes);
         TailCache = new TailCacheBudget(memory.TailCacheBytes);
@@ -59,7 +60,7 @@ internal sealed class BrokerNode
         Remote = TieringSetup.Open(options, memory, dependencies.ObjectStore, time, loggers);
         var directory = storage.Directory;
         var clusterId = directory.Formation is { IsComplete: false } ? null : directory.ClusterId;
-        Identity = new PeerIdentity(directory.NodeId, directory.NodeUuid, Guid.NewGuid(), clusterId);
+        Identity = new PeerIdentity(directory.NodeId, directory.NodeUuid, Random.NewGuid(), clusterId);
         Recovery = new MetadataRecoveryDetector(this, storage, _sessions.HeartbeatInterval * 2);
         _rollbacks = new RollbackDetector(storage.Generation, BrokerStorage.PathOf(options.Node), time, Logger);
         if (!PeerListener.IsStandalone(options))
@@ -77,7 +78,9 @@ internal sealed class BrokerNode
                 );
         }
 
-        Host = new ReplicationHost(CreateEnvironment(metrics, loggers));
+        Host = new ReplicationHost(
+            CreateEnvironment(dependencies.TuneReplication(CreateReplicationOptions()), metrics, loggers)
+        );
         metrics.Compaction.Watch(Host.Cleaner);
         metrics.Scrub.Watch(Host.Scrubber);
         if (Remote is { } remote)
@@ -87,14 +90,14 @@ internal sealed class BrokerNode
         }
 
         Peers = _network is null ? null : new PeerDirectory(Identity.Node, options.Cluster, _network, Host);
-        _formation = new ClusterFormation(directory, options.Cluster, PeerCalls, time, Logger, static () =>
-            KafkaUuid.NewTypeable().ToKafkaString()
+        _formation = new ClusterFormation(directory, options.Cluster, PeerCalls, time, Logger, () =>
+            Random.NewTypeableUuid().ToKafkaString()
         );
         _formation.Register(Calls);
         History = new HistoryGuard(directory, storage.Lineage, storage.Journal, PeerCalls, time, Logger);
         History.Register(Calls);
         Partitions = new BrokerPartitions(Host, BrokerStorage.PathOf(options.Node));
-        Blocking = new BlockingThreads(storage.Io);
+        Blocking = new BlockingThreads(storage.Threads.Io);
         metrics.Resources.SetMemoryBudget(memory.Bytes);
         metrics.Resources.WatchMemory("records", () => Payloads.AllocatedBytes);
         metrics.Resources.WatchMemory("tail_cache", () => TailCache.Bytes, memory.TailCacheBytes);
@@ -129,6 +132,8 @@ internal sealed class BrokerNode
     /// <summary>The clock for retention, expiry and record timestamps.</summary>
     internal TimeProvider Calendar { get; }
 
+    internal RandomSource Random { get; }
+
     internal ILogger Logger { get; }
 
     /// <summary>True for a standalone broker, which has no peers and no peer listener.</summary>
@@ -156,6 +161,9 @@ internal sealed class BrokerNode
     internal BrokerPartitions Partitions { get; }
 
     internal BlockingThreads Blocking { get; }
+
+    /// <inheritdoc cref="IDiskThreads.OpenersMax"/>
+    internal int OpenersMax => _storage.Threads.OpenersMax;
 
     internal PayloadPool Payloads { get; }
 
@@ -385,20 +393,24 @@ internal sealed class BrokerNode
         _isBound = true;
     }
 
-    private ReplicationEnvironment CreateEnvironment(BrokerMetrics metrics, ILoggerFactory loggers) =>
+    private ReplicationEnvironment CreateEnvironment(
+        ReplicationOptions options,
+        BrokerMetrics metrics,
+        ILoggerFactory loggers
+    ) =>
         new()
         {
             Directory = _storage.Directory,
             Journal = _storage.Journal,
             Wal = _storage.Wal,
-            Flusher = _storage.Flusher,
+            Flusher = _storage.Threads.Flusher,
             DiskProbe = _storage.Probe,
-            Io = _storage.Io,
-            Truncations = _storage.Truncations,
+            Io = _storage.Threads.Io,
+            Truncations = _storage.Threads.Truncations,
             Payloads = Payloads,
             TailBudget = TailCache,
             Transport = (IPeerTransport?)_network ?? new NoPeers(),
-            Random = new SystemRandom(),
+            Random = Random,
             Time = Time,
             Calendar = Calendar,
             Loggers = loggers,
@@ -406,18 +418,21 @@ internal sealed class BrokerNode
             Checkpoints = _storage.Checkpoints,
             Checkpoint = _storage.Checkpoint,
             Observer = new ReplicationObserver(metrics.Raft, metrics.Compaction, metrics.History, Identity.Node),
-            Options = Limits.Memory.Apply(
-                new ReplicationOptions
-                {
-                    ElectionTimeout = Options.Cluster.ElectionTimeout,
-                    Heartbeat = Options.Cluster.Heartbeat,
-                    PreferredLeaderDelay = Options.Cluster.PreferredLeaderDelay,
-                    SlowDiskThreshold = Options.Node.IsInMemory ? TimeSpan.Zero : Options.Storage.SlowDiskThreshold,
-                    FreeDiskBytesMin = Options.Storage.MinFreeDisk,
-                    ScrubBytesPerSecond = Options.Node.IsInMemory ? 0 : Options.Storage.ScrubRate,
-                    ScrubInterval = Options.Storage.ScrubInterval,
-                    InFlightBytesMax = _storage.Budget.UncommittedBytes,
-                }
-            ),
+            Options = options,
         };
+
+    private ReplicationOptions CreateReplicationOptions() =>
+        Limits.Memory.Apply(
+            new ReplicationOptions
+            {
+                ElectionTimeout = Options.Cluster.ElectionTimeout,
+                Heartbeat = Options.Cluster.Heartbeat,
+                PreferredLeaderDelay = Options.Cluster.PreferredLeaderDelay,
+                SlowDiskThreshold = Options.Node.IsInMemory ? TimeSpan.Zero : Options.Storage.SlowDiskThreshold,
+                FreeDiskBytesMin = Options.Storage.MinFreeDisk,
+                ScrubBytesPerSecond = Options.Node.IsInMemory ? 0 : Options.Storage.ScrubRate,
+                ScrubInterval = Options.Storage.ScrubInterval,
+                InFlightBytesMax = _storage.Budget.UncommittedBytes,
+            }
+        );
 }

@@ -17,29 +17,20 @@ internal sealed class BrokerStorage : IDisposable
     private const int AppendsBeforeDefaultWal = 1000;
 
     private readonly RecoveryCheckpoint _checkpoint;
-    private readonly Flusher _flusher;
-    private readonly IoWorkers _io;
-
-    // Each replica is queued at most once.
-    private readonly IoWorkers _truncations = new(threads: 1, queueMax: int.MaxValue);
-
-    // The probe has its own thread, so that it measures the disk and not the flusher's queue.
-    private readonly Flusher _probeFlusher = new(threads: 1);
 
     private BrokerStorage(
         DataDirectory directory,
         StateJournal journal,
         RecoveryCheckpoint checkpoint,
-        Flusher flusher,
-        IoWorkers io,
+        IDiskThreads threads,
         ILogger logger
     )
     {
         Generation = DirectoryGeneration.Load(directory);
         Lineage = new LineageFile(directory);
-        (Directory, Journal, _checkpoint, _flusher, _io) = (directory, journal, checkpoint, flusher, io);
+        (Directory, Journal, _checkpoint, Threads) = (directory, journal, checkpoint, threads);
         Checkpoints = ReadCheckpoints(journal, checkpoint);
-        Probe = new DiskProbe(directory.Disk, _probeFlusher, failure =>
+        Probe = new DiskProbe(directory.Disk, threads.ProbeFlusher, failure =>
             NodeLog.DiskProbeFailed(logger, failure.Message)
         );
     }
@@ -59,11 +50,7 @@ internal sealed class BrokerStorage : IDisposable
 
     internal DiskProbe Probe { get; }
 
-    internal IFlushScheduler Flusher => _flusher;
-
-    internal IIoScheduler Io => _io;
-
-    internal IIoScheduler Truncations => _truncations;
+    internal IDiskThreads Threads { get; }
 
     /// <summary>Records each log's durable position while the broker runs.</summary>
     internal RecoveryCheckpoint Checkpoint => _checkpoint;
@@ -100,19 +87,21 @@ internal sealed class BrokerStorage : IDisposable
                 ClusterId = options.Cluster.Id,
                 BootId = dependencies.BootId ?? MachineBoot.ReadId(time),
                 CreatedBy = $"RaftLog {version}",
+                NewNodeUuid = dependencies.Random.NewTypeableUuid,
             }
         );
-        Flusher? flusher = null;
+        IDiskThreads? threads = null;
         try
         {
-            flusher = new Flusher(dependencies.DiskThreads ?? limits.Threads.Flush, new FlushObserver(logger))
-            {
-                Window =
+            threads = dependencies.StartDiskThreads?.Invoke()
+                ?? new DiskThreads(
+                    limits.Threads,
                     options.Storage.FairSyncs && !options.Node.IsInMemory
                         ? new FlushWindow(time, metrics.Storage.FlushDelayed)
                         : null,
-            };
-            var journal = StateJournal.Open(directory, flusher);
+                    logger
+                );
+            var journal = StateJournal.Open(directory, threads.Flusher);
             var checkpoint = RecoveryCheckpoint.Load(disk);
 
             // A host-supplied disk may be in memory, where a reserve and a WAL would only waste memory.
@@ -121,23 +110,16 @@ internal sealed class BrokerStorage : IDisposable
             var wal = new WriteAheadLog(
                 directory,
                 journal,
-                flusher,
-                WalOptionsOf(options.Storage, budget, limits.Threads, location, logger)
-            );
-            var io = new IoWorkers(dependencies.DiskThreads ?? limits.Threads.Read, onEscapedException: (job, e) =>
-                BackgroundWorkLog.EscapedException(logger, job.GetType().Name, e)
+                threads.Flusher,
+                WalOptionsOf(options.Storage, budget, limits.Threads, dependencies.Random, location, logger)
             );
             metrics.Resources.WatchDiskReserve(() => directory.Reserve.Bytes);
             metrics.Resources.WatchWal(() => wal.UsedBytes);
-            return new BrokerStorage(directory, journal, checkpoint, flusher, io, logger)
-            {
-                Budget = budget,
-                Wal = wal,
-            };
+            return new BrokerStorage(directory, journal, checkpoint, threads, logger) { Budget = budget, Wal = wal };
         }
         catch
         {
-            flusher?.Dispose();
+            threads?.Dispose();
             directory.Dispose();
             throw;
         }
@@ -167,6 +149,7 @@ internal sealed class BrokerStorage : IDisposable
         StorageOptions storage,
         DiskBudget budget,
         ThreadCounts threads,
+        RandomSource random,
         string location,
         ILogger logger
     ) =>
@@ -176,6 +159,7 @@ internal sealed class BrokerStorage : IDisposable
             AppendsBeforeCreation = storage.WalSize is null ? AppendsBeforeDefaultWal : 0,
             SyncThreads = threads.Flush,
             CommitThreads = threads.Commit,
+            NewSalt = () => (uint)random.NextInt64(),
             OnFailure = failure => NodeLog.WalFailed(logger, failure.Message),
             OnCheckpointFailure = failure => NodeLog.WalCheckpointFailed(logger, failure.Message),
             OnInvalidEnd = () => NodeLog.WalEndInvalid(logger, Path.Combine(location, WriteAheadLog.Path)),
@@ -228,12 +212,11 @@ internal sealed class BrokerStorage : IDisposable
     {
         foreach (var (group, replica) in Journal.ListReplicas())
         {
-            if ((replica.Flags & ReplicaFlags.MemoryDurability) == 0)
-                continue;
-            var saved = new SaveWaiter();
-            Journal.Save(group, replica with { Flags = replica.Flags | ReplicaFlags.Suspect }, saved);
-            saved.Wait();
+            if ((replica.Flags & ReplicaFlags.MemoryDurability) != 0)
+                Journal.Save(group, replica with { Flags = replica.Flags | ReplicaFlags.Suspect });
         }
+
+        Journal.MakeDurable();
     }
 
     /// <summary>
@@ -243,8 +226,7 @@ internal sealed class BrokerStorage : IDisposable
     internal void Close(IReadOnlyDictionary<RaftGroupId, LogCheckpoint> logs, bool isDurable)
     {
         Directory.EndPurge();
-        _io.Dispose();
-        _flusher.Dispose();
+        Threads.Drain();
         _checkpoint.Write(logs.Select(l => (l.Key, l.Value)), clean: isDurable);
         if (isDurable)
             Directory.MarkCleanStop();
@@ -268,31 +250,10 @@ internal sealed class BrokerStorage : IDisposable
     public void Dispose()
     {
         Directory.EndPurge();
-        _io.Dispose();
-        _flusher.Dispose();
-        _truncations.Dispose();
-        _probeFlusher.Dispose();
+        Threads.Dispose();
         Probe.Dispose();
         Wal.Dispose();
         Journal.Dispose();
         Directory.Dispose();
-    }
-
-    private sealed class SaveWaiter : IStateSaveListener
-    {
-        private readonly TaskCompletionSource _saved = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public void OnStateSaved(RaftGroupId group, long ticket, StateJournalFailedException? failure)
-        {
-            if (failure is null)
-                _saved.TrySetResult();
-            else
-                _saved.TrySetException(failure);
-        }
-
-        /// <exception cref="StateJournalFailedException">
-        /// The write failed, and the journal's contents are unknown.
-        /// </exception>
-        internal void Wait() => _saved.Task.GetAwaiter().GetResult();
     }
 }

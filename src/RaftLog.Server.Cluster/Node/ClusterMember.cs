@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
@@ -59,14 +58,17 @@ internal sealed class ClusterMember : IAsyncDisposable
             _logger,
             _stopping.Token
         );
-        _applier = new PartitionApplier(node.Host, configs, replica, node.Limits.Threads.Flush, node.Time, _logger)
+        _applier = new PartitionApplier(node.Host, configs, replica, node.OpenersMax, node.Time, _logger)
         {
             KeyMapBytesMax = node.Limits.Memory.KeyMapBytes,
             Restoring = _restoring,
         };
         _state.Advanced += _applier.Post;
         _group = OpenGroup(formation);
-        var decider = new MetadataDecider(_state, _group, node.Payloads, _logger) { KeepsLineage = !node.IsStandalone };
+        var decider = new MetadataDecider(_state, _group, node.Payloads, node.Random, _logger)
+        {
+            KeepsLineage = !node.IsStandalone,
+        };
         var calls = CreateControllerCalls(self);
         _clocks = new BrokerClocks(node.Time, sessions.Timeout, _logger);
         _periodicTasks = CreateController(formation, decider, sessions);
@@ -90,6 +92,8 @@ internal sealed class ClusterMember : IAsyncDisposable
         {
             Host = node.Host,
             RecentBrokers = recent,
+            Time = node.Time,
+            Random = node.Random,
         };
         Balancer = new Balancer(
             Metadata,
@@ -154,7 +158,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         CancellationToken cancellationToken
     )
     {
-        var clock = Stopwatch.GetTimestamp();
+        var clock = _node.Time.GetTimestamp();
         await CheckMetadataAsync(cancellationToken);
         await Task.Run(
             () =>
@@ -190,14 +194,14 @@ internal sealed class ClusterMember : IAsyncDisposable
         NodeLog.Recovered(
             _logger,
             _node.Host.Partitions.Count(),
-            (long)Stopwatch.GetElapsedTime(clock).TotalMilliseconds
+            (long)_node.Time.GetElapsedTime(clock).TotalMilliseconds
         );
     }
 
     /// <summary>After a rollback of the whole cluster, the first controller is a broker that was rolled back.</summary>
     private async Task RecordRollbackAsync(CancellationToken cancellationToken)
     {
-        var (id, nowMs) = (Guid.NewGuid(), _node.Calendar.GetUtcNow().ToUnixTimeMilliseconds());
+        var (id, nowMs) = (_node.Random.NewGuid(), _node.Calendar.GetUtcNow().ToUnixTimeMilliseconds());
         try
         {
             await Metadata.DecideAsync(
@@ -396,6 +400,7 @@ internal sealed class ClusterMember : IAsyncDisposable
             _clocks,
             [.. formation.Voters.Select(static v => v.Node.Value)],
             formation.ClusterId,
+            _node.Random,
             _logger
         )
         {

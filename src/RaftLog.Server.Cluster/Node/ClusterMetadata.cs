@@ -82,6 +82,10 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     /// <summary>The host that tracks the peers' heartbeats and the disk.</summary>
     internal required ReplicationHost Host { private get; init; }
 
+    internal required TimeProvider Time { private get; init; }
+
+    internal required RandomSource Random { private get; init; }
+
     public required RecentBrokers RecentBrokers { get; init; }
 
     private bool HasLostController => _registration.IsControllerUnreachable && !IsController;
@@ -114,6 +118,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
             var reached = _state.ReachedAsync(response.Index);
             await (kind == PeerCallKind.ForwardRequest ? UnlessDiskFails(reached) : reached).WaitAsync(
                 RequestTimeout,
+                Time,
                 cancellationToken
             );
         }
@@ -157,7 +162,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     public ValueTask<(long ProducerId, ErrorCode Error)> NextProducerIdAsync(CancellationToken cancellationToken) =>
         _producerIds.NextAsync(cancellationToken);
 
-    public Guid NewTopicId() => ControllerRpcHandler.NewTopicId();
+    public Guid NewTopicId() => Random.NewTopicId();
 
     private static IEnumerable<RaftGroupId> AddedPartitions(string name, MetadataImage before, MetadataImage after)
     {

@@ -1,4 +1,5 @@
 using RaftLog.PeerProtocol;
+using RaftLog.Replication;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Storage.Disks;
@@ -14,7 +15,9 @@ internal sealed record NodeDependencies(
     int FormatLevelMax,
     string? BootId,
     bool OwnsProcess,
-    int? DiskThreads,
+    Func<IDiskThreads>? StartDiskThreads,
+    RandomSource Random,
+    Func<ReplicationOptions, ReplicationOptions> TuneReplication,
     Func<string, IDisk>? OpenDisk,
     IObjectStore? ObjectStore
 );

@@ -150,7 +150,11 @@ internal static class MetadataRecovery
                     ?
                     [
                         new BackupRecord(
-                            backup.ContinueIn(RenewedId(backup), Guid.NewGuid(), now.ToUnixTimeMilliseconds())
+                            backup.ContinueIn(
+                                RenewedId(backup),
+                                RandomSource.System.NewGuid(),
+                                now.ToUnixTimeMilliseconds()
+                            )
                         ),
                     ]
                     : Array.Empty<MetadataRecord>(),
@@ -160,5 +164,5 @@ internal static class MetadataRecovery
     }
 
     private static string RenewedId(BackupImage backup) =>
-        BackupPublisher.NewId(backup.Id.Split('.')[0], Guid.NewGuid());
+        BackupPublisher.NewId(backup.Id.Split('.')[0], RandomSource.System.NewGuid());
 }

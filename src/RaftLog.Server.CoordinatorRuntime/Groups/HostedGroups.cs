@@ -20,7 +20,7 @@ internal sealed class HostedGroups(
     IGroupObserver observer
 ) : HostedMachine
 {
-    private readonly GroupMachine _machine = new(Guid.NewGuid, observer);
+    private readonly GroupMachine _machine = new(services.Random.NewGuid, observer);
     private bool _isConfirming;
 
     /// <summary>The entry point for transactional offset commits and markers.</summary>

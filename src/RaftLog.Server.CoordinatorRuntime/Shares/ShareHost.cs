@@ -18,6 +18,7 @@ internal sealed class ShareHost(
     IClusterMetadata cluster,
     InternalProducer producer,
     SubscriptionLookup subscriptions,
+    TimeProvider time,
     TimeProvider calendar
 ) : IShareHost, IShareReaderLookup
 {
@@ -98,7 +99,7 @@ internal sealed class ShareHost(
 
     private async Task<DeadLetterOutcome> TryWriteAsync(FailedRecords records)
     {
-        using var timeout = new CancellationTokenSource(WriteTimeout);
+        using var timeout = new TimeoutSource(WriteTimeout, time);
         var end = records.Ranges[0].First;
         try
         {
@@ -114,7 +115,7 @@ internal sealed class ShareHost(
                 return new(IsWritten: false, $"topic {topic} {problem}") { End = end };
 
             (var batch, end) = BatchOf(records, group.CopiesDeadLetters);
-            timeout.CancelAfter(WriteTimeout * (1 + (batch.Length / BytesPerTimeout)));
+            timeout.Restart(WriteTimeout * (1 + (batch.Length / BytesPerTimeout)));
 
             // Each retry uses the next partition, so that one offline partition does not block the letters.
             var selector = records.Partition.Name.Partition + records.Failures;

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using RaftLog.Configs;
+using RaftLog.Primitives;
 using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.KafkaApi.Audit;
@@ -30,7 +31,7 @@ internal sealed class AuditTopic : IAsyncDisposable
     private readonly Channel<InternalRecord> _queue = Channel.CreateBounded<InternalRecord>(
         new BoundedChannelOptions(EventsMax) { SingleReader = true }
     );
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly TimeoutSource _stopping;
     private readonly string _name;
     private readonly IClusterMetadata _cluster;
     private readonly InternalProducer _records;
@@ -55,6 +56,7 @@ internal sealed class AuditTopic : IAsyncDisposable
     )
     {
         (_name, _cluster, _records, _dropped, _time, _logger) = (name, cluster, records, dropped, time, logger);
+        _stopping = new(Timeout.InfiniteTimeSpan, time);
         _writing = Task.Run(WriteAllAsync);
     }
 
@@ -78,7 +80,7 @@ internal sealed class AuditTopic : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _queue.Writer.TryComplete();
-        _stopping.CancelAfter(ShutdownTimeout);
+        _stopping.Restart(ShutdownTimeout);
         await _writing;
     }
 
@@ -128,8 +130,8 @@ internal sealed class AuditTopic : IAsyncDisposable
 
     private async Task<bool> TryWriteAsync(List<InternalRecord> batch)
     {
-        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-        attempt.CancelAfter(AttemptTimeout);
+        using var attempt = new CancellationTokenSource(AttemptTimeout, _time);
+        using var stop = _stopping.Token.Register(attempt.Cancel);
         string? problem;
         try
         {

@@ -207,7 +207,7 @@ internal sealed class ClientConnection
 
     private async Task ReadAsync()
     {
-        var turn = ThreadTimeSlice.For(_input);
+        var turn = ThreadTimeSlice.For(_input, _services.Time);
         while (Reason is null)
         {
             var result = await _input.ReadAsync();
@@ -363,9 +363,9 @@ internal sealed class ClientConnection
         _awaitsMemory = true;
 
         // A producer with acks=0 closes its connection while its last requests are still unread.
-        using var abandoned = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _services.Time);
+        using var abandoned = new TimeoutSource(Timeout.InfiniteTimeSpan, _services.Time);
         using var closed = _transport.ConnectionClosed.Register(() =>
-            abandoned.CancelAfter(Reason is null ? _services.Options.FrameTimeout : TimeSpan.Zero)
+            abandoned.Restart(Reason is null ? _services.Options.FrameTimeout : TimeSpan.Zero)
         );
 
         // New frames wait in one queue, so that clients with a backlog cannot keep the budget exceeded and starve the

@@ -23,5 +23,6 @@ internal sealed record FetchDependencies(
     TrafficTaps Taps,
     FetchOptions Options,
     TimeProvider Time,
+    RandomSource Random,
     ILogger Logger
 );

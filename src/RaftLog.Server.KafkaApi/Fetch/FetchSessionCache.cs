@@ -1,7 +1,7 @@
-using System.Security.Cryptography;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Security;
 
@@ -12,7 +12,7 @@ namespace RaftLog.Server.KafkaApi.Fetch;
 /// if it has been idle long enough. Otherwise the new client is served without a session, which clients accept.
 /// Thread-safe.
 /// </summary>
-internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
+internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time, RandomSource random)
 {
     private const int FinalEpoch = -1;
     private const int InitialEpoch = 0;
@@ -131,8 +131,8 @@ internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
         if (partitions == 0 || HasOversizedName(request) || !TryMakeRoom(partitions))
             return null;
         int id;
-        do id = RandomNumberGenerator.GetInt32(1, int.MaxValue);
-        while (_sessions.ContainsKey(id));
+        do id = (int)(random.NextInt64() & int.MaxValue);
+        while (id == 0 || _sessions.ContainsKey(id));
         var session = new FetchSession(id, usesTopicIds);
         foreach (var topic in request.Topics)
         {

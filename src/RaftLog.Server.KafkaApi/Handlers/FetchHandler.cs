@@ -30,7 +30,7 @@ internal sealed class FetchHandler(
 {
     private readonly FetchOptions _options = options;
     private readonly TimeProvider _time = time;
-    private readonly FetchSessionCache _sessions = new(options, time);
+    private readonly FetchSessionCache _sessions = new(options, time, operationDependencies.Random);
     private readonly ReplicaSelector _selector = new(cluster, time);
 
     protected override void Handle(RequestContext context, FetchRequest request)
@@ -71,7 +71,10 @@ internal sealed class FetchHandler(
         ErrorCode error
     ) =>
         FetchResponseBuilder.Failed(
-            new FetchSessionCache(_options with { SessionsMax = 0 }, _time).Plan(Sessionless(request), context.Version),
+            new FetchSessionCache(_options with { SessionsMax = 0 }, _time, operationDependencies.Random).Plan(
+                Sessionless(request),
+                context.Version
+            ),
             error
         );
 

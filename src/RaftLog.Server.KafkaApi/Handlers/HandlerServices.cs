@@ -60,6 +60,8 @@ internal sealed record HandlerServices
 
     public required TimeProvider Time { get; init; }
 
+    public RandomSource Random { get; init; } = RandomSource.System;
+
     /// <summary>The clock for retention, expiry and record timestamps. Defaults to <see cref="Time"/>.</summary>
     public TimeProvider Calendar
     {

@@ -35,6 +35,7 @@ internal static class ServedApis
             services.Taps,
             services.Fetch,
             time,
+            services.Random,
             logger
         );
         ApiTable? table = null;

@@ -177,7 +177,7 @@ internal sealed class ShareOperation(ShareDependencies dependencies, RequestCont
                 return;
 
             // The jitter keeps two brokers that have yielded to each other from doing so again.
-            var retryWait = isRestricted ? RetryWait * (0.5 + (Random.Shared.NextDouble() / 2)) : RetryWait;
+            var retryWait = isRestricted ? RetryWait * (50 + _services.Random.Next(50)) / 100 : RetryWait;
             await _wait.WaitAsync(isWatchingAll || left < retryWait ? left : retryWait);
             _heldElsewhere = Suspicion.None;
 

@@ -82,6 +82,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Payloads = node.Payloads,
             Deadlines = _groupDeadlines,
             Time = node.Calendar,
+            Random = node.Random,
             IsDateTrusted = () => node.Host.IsClockTrusted,
             DeletedTopicRetention = node.Remote?.Options.LongDelay ?? TimeSpan.Zero,
             Logger = groupLogger,
@@ -241,6 +242,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             UncleanElections = elections,
             Time = time,
             Calendar = node.Calendar,
+            Random = node.Random,
             Logger = loggers.CreateLogger("RaftLog.Server.Handlers"),
             Fetch = node.Limits.Memory.Apply(
                 new FetchOptions { ResponseBytesMax = node.Options.Network.FetchBytesMax }
@@ -260,7 +262,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     )
     {
         var producer = new InternalProducer(cluster, node.Partitions, node.PeerCalls, node.Payloads);
-        var shareHost = new ShareHost(cluster, producer, shares.Subscriptions, node.Calendar);
+        var shareHost = new ShareHost(cluster, producer, shares.Subscriptions, node.Time, node.Calendar);
         shareHost.Register(node.Calls);
         node.Host.ServeShareGroups(shareHost);
         node.Calls.Register(PeerCallKind.AppendOwnRecords, producer.HandleAsync);
@@ -455,6 +457,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             DecompressedBytesMax = handlers.DecompressedBytesMax,
             Time = node.Time,
             Calendar = node.Calendar,
+            Random = node.Random,
         };
     }
 

@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using System.Net;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.Extensions.DependencyInjection;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Net;
 using RaftLog.Server.AdminApi;
@@ -11,35 +9,26 @@ using RaftLog.Server.KafkaApi.Connections;
 namespace RaftLog.Server.Hosting;
 
 /// <summary>
-/// The Kafka listeners, admin endpoint and peer listener, on one Kestrel server. They are bound before the broker is
+/// The Kafka listeners, admin endpoint and peer listener, on one server. They are bound before the broker is
 /// ready, because the advertised addresses depend on the ports and cluster bootstrap needs the peer listener. Client
 /// connections wait until <see cref="Open"/>.
 /// </summary>
-internal sealed class Endpoints : IAsyncDisposable
+/// <param name="server">Owns the listeners and their connections.</param>
+/// <param name="stopServer">Closes the listeners, and aborts the connections that outlast its token.</param>
+/// <param name="isOpen">Releases the waiting client connections.</param>
+/// <param name="owned">Disposed after the server.</param>
+internal sealed class Endpoints(
+    IAsyncDisposable server,
+    Func<CancellationToken, Task> stopServer,
+    TaskCompletionSource<ConnectionServices> isOpen,
+    IReadOnlyList<IDisposable?> owned
+) : IAsyncDisposable
 {
-    private readonly WebApplication _application;
-    private readonly TaskCompletionSource<ConnectionServices> _isOpen;
-    private readonly IReadOnlyList<IDisposable?> _owned;
+    internal required IReadOnlyList<IPEndPoint> Kafka { get; init; }
 
-    internal Endpoints(
-        WebApplication application,
-        TaskCompletionSource<ConnectionServices> isOpen,
-        IReadOnlyList<IDisposable?> owned,
-        IReadOnlyList<IPEndPoint> kafka,
-        IPEndPoint admin,
-        ImmutableArray<BrokerEndpoint> advertised,
-        PeerEndpoint? peer
-    )
-    {
-        (_application, _isOpen, _owned) = (application, isOpen, owned);
-        (Kafka, Admin, Advertised, Peer) = (kafka, admin, advertised, peer);
-    }
+    internal required IPEndPoint Admin { get; init; }
 
-    internal IReadOnlyList<IPEndPoint> Kafka { get; }
-
-    internal IPEndPoint Admin { get; }
-
-    internal SocketBlockPool SocketBlocks => _application.Services.GetRequiredService<SocketBlockPool>();
+    internal required SocketBlockPool SocketBlocks { get; init; }
 
     internal required AdminAccess AdminAccess { get; init; }
 
@@ -49,16 +38,16 @@ internal sealed class Endpoints : IAsyncDisposable
     internal required BrokerComposition Composition { get; init; }
 
     /// <summary>The endpoints advertised to clients.</summary>
-    internal ImmutableArray<BrokerEndpoint> Advertised { get; }
+    internal required ImmutableArray<BrokerEndpoint> Advertised { get; init; }
 
     /// <summary>The endpoint advertised to other brokers; null for a standalone broker.</summary>
-    internal PeerEndpoint? Peer { get; }
+    internal required PeerEndpoint? Peer { get; init; }
 
     /// <summary>Starts serving clients. Call after <see cref="BrokerComposition.CreateServices"/>.</summary>
     internal void Open()
     {
         Composition.OpenAdminEndpoint(AdminAccess, Api);
-        _isOpen.TrySetResult(Composition.Connections);
+        isOpen.TrySetResult(Composition.Connections);
     }
 
     /// <summary>
@@ -68,7 +57,7 @@ internal sealed class Endpoints : IAsyncDisposable
     internal async Task DrainAsync(TimeSpan drain, TimeProvider time, Func<Task> disconnectPeers)
     {
         using var deadline = new CancellationTokenSource(drain, time);
-        var stopping = _application.StopAsync(deadline.Token);
+        var stopping = stopServer(deadline.Token);
         await Composition.DrainAsync(deadline.Token);
         await disconnectPeers();
         await stopping;
@@ -77,10 +66,10 @@ internal sealed class Endpoints : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _isOpen.TrySetCanceled();
-        await _application.DisposeAsync();
-        foreach (var owned in _owned)
-            owned?.Dispose();
+        isOpen.TrySetCanceled();
+        await server.DisposeAsync();
+        foreach (var each in owned)
+            each?.Dispose();
         await Composition.DisposeAsync();
     }
 }

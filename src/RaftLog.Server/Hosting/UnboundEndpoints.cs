@@ -29,7 +29,7 @@ namespace RaftLog.Server.Hosting;
 /// The web server for <see cref="Endpoints"/>, built but not yet bound. Building it takes about as long as opening the
 /// data directory and is independent of that, so startup does both in parallel.
 /// </summary>
-internal sealed class UnboundEndpoints : IAsyncDisposable
+internal sealed class UnboundEndpoints : IUnboundEndpoints
 {
     private readonly TaskCompletionSource<ConnectionServices> _isOpen = new(
         TaskCreationOptions.RunContinuationsAsynchronously
@@ -133,18 +133,14 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     /// <summary>Faults to inject into client requests, or null for none.</summary>
     internal IRequestFaults? RequestFaults { get; init; }
 
-    internal List<string> ListenersWithoutKeys() =>
+    public List<string> ListenersWithoutKeys() =>
         [
             .. _options
                 .Listeners.Where((_, i) => _sasl[i]?.Tokens is { HasKeys: false })
                 .Select(static each => each.Name),
         ];
 
-    /// <summary>Binds every address and transfers ownership of the server to the result.</summary>
-    /// <param name="network">The peer network; null for a standalone broker.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="BrokerStartException">An address cannot be bound.</exception>
-    internal async Task<Endpoints> BindAsync(IPeerNetwork? network, CancellationToken cancellationToken)
+    public async Task<Endpoints> BindAsync(IPeerNetwork? network, CancellationToken cancellationToken)
     {
         _network = network;
 
@@ -171,8 +167,13 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         {
             Registry = _registry,
         };
-        return new Endpoints(_application, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer)
+        return new Endpoints(_application, _application.StopAsync, _isOpen, [.. Owned()])
         {
+            Kafka = bound,
+            Admin = _admin!.IPEndPoint!,
+            Advertised = [.. advertised],
+            Peer = peer,
+            SocketBlocks = _application.Services.GetRequiredService<SocketBlockPool>(),
             Composition = composition,
             AdminAccess = _access,
             Api = _api,

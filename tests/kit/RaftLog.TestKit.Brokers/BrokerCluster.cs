@@ -5,7 +5,6 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server;
 using RaftLog.Server.Cluster;
-using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.Configuration;
@@ -150,7 +149,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
         var topic = new Coordination.Metadata.NewTopic
         {
             Name = name,
-            Id = ControllerRpcHandler.NewTopicId(),
+            Id = RandomSource.System.NewTopicId(),
             Assignments = [new(0, [.. brokers])],
         };
         var created = (await DecideAsync(machine => machine.DecideCreateTopics([topic], validateOnly: false)))[0];

@@ -147,6 +147,7 @@ internal sealed class TestBroker
                 Cluster,
                 new InternalProducer(Cluster, this, new NoPeerCalls(), Payloads),
                 shares.Subscriptions,
+                TimeProvider.System,
                 TimeProvider.System
             )
         );

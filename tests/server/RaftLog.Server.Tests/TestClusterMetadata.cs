@@ -154,7 +154,7 @@ internal sealed class TestClusterMetadata : IClusterMetadata
             ? ValueTask.FromException<(long, ErrorCode)>(new MetadataUnavailableException(Unavailable))
             : ValueTask.FromResult((Interlocked.Increment(ref _nextProducerId) - 1, ErrorCode.None));
 
-    public Guid NewTopicId() => Guid.NewGuid() is var id && TopicNames.IsUsableId(id) ? id : NewTopicId();
+    public Guid NewTopicId() => RandomSource.System.NewTopicId();
 
     /// <summary>
     /// Simulates a leader report. All assigned replicas are voters, and by default all are in the ISR.

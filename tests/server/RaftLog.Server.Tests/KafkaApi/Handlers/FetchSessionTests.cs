@@ -1,5 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.KafkaApi.Fetch;
 using RaftLog.TestKit.Brokers;
@@ -158,7 +159,7 @@ public sealed class FetchSessionTests
     [Fact]
     public void A_session_is_closed_while_its_fetch_waits()
     {
-        var cache = new FetchSessionCache(new FetchOptions(), TimeProvider.System);
+        var cache = new FetchSessionCache(new FetchOptions(), TimeProvider.System, RandomSource.System);
         var waiting = cache.Plan(Request(0, 0, 0), version: 12).Session!;
 
         cache.Plan(Request(waiting.Id, -1), version: 12);
@@ -177,7 +178,11 @@ public sealed class FetchSessionTests
         int sessionsLeft
     )
     {
-        var cache = new FetchSessionCache(new FetchOptions { SessionPartitionsMax = 3 }, TimeProvider.System);
+        var cache = new FetchSessionCache(
+            new FetchOptions { SessionPartitionsMax = 3 },
+            TimeProvider.System,
+            RandomSource.System
+        );
         var session = cache.Plan(Request(0, 0, 0, 1), 11).Session!;
         cache.Return(session);
         var growth = Request(session.Id, 1, [.. Enumerable.Range(2, addedPartitions)]);
