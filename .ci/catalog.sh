@@ -17,6 +17,7 @@ previous_commit=bcabc252 previous_level=9
 chaos=$PWD/tests/system/RaftLog.Chaos/bin/Release/net10.0/RaftLog.Chaos
 snippets=$PWD/tests/system/RaftLog.Snippets/bin/Release/net10.0/RaftLog.Snippets
 simulator=$PWD/tests/simulation/RaftLog.Simulator/bin/Release/net10.0/RaftLog.Simulator
+cluster_simulator=$PWD/tests/simulation/RaftLog.ClusterSimulator/bin/Release/net10.0/RaftLog.ClusterSimulator
 fuzzer=$PWD/tests/simulation/RaftLog.Fuzz/bin/Release/net10.0/RaftLog.Fuzz
 bug_bank=$PWD/tests/simulation/RaftLog.BugBank/bin/Release/net10.0/RaftLog.BugBank
 interop=tests/system/interop
@@ -39,9 +40,13 @@ part_tests() {
 part_simulator() {
   run "clusters" "${building[@]}" "$simulator" ci --draw "$seed" --events 2000000
   job=release run "clusters, ten million events" "${building[@]}" "$simulator" ci --draw "$seed" --events 10000000
+  job=release run "whole brokers find planted bugs" "${building[@]}" \
+    dotnet run -c Release -p:BugBank=true --project tests/simulation/RaftLog.ClusterSimulator -- bugbank
   local regression early=true
   for regression in 90 766 933 823549750; do run "share groups, seed $regression" "$simulator" shares --seed $regression --events 10000; done
   run "full disks, seed 1009884953" "$simulator" disks --seed 1009884953
+  job=search run "whole brokers" "$cluster_simulator" --seeds "$(seeds 50)"
+  run "whole brokers, replayed" "$cluster_simulator" --seeds "$(seeds 10)" --replay
   job=search run "share groups" "$simulator" shares --seeds "$(seeds 100)" --events 10000
   job=search run "full disks" "$simulator" disks --seeds "$(seeds 30)"
   job=search run "backups" "$simulator" backups --seeds "$(seeds 100)"

@@ -1,0 +1,53 @@
+using RaftLog.ClusterSimulator.Runtime;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.Configuration;
+
+namespace RaftLog.ClusterSimulator.Brokers;
+
+/// <summary>The machines of one cluster, and the network between them and their clients.</summary>
+internal sealed class SimulatedCluster
+{
+    private readonly SortedDictionary<int, Machine> _machines = [];
+    private readonly Action<BrokerOptions>? _configure;
+    private int _lastClientHost = 100;
+
+    /// <summary>The seed brokers have the ids from 1 on. The options begin as the product's defaults.</summary>
+    internal SimulatedCluster(World world, int seeds, Action<BrokerOptions>? configure = null)
+    {
+        (World, Seeds, _configure, Network) = (world, seeds, configure, new Network(world));
+        Peers = new MemoryPeers(Network);
+        for (var id = 1; id <= seeds; id++)
+            _machines.Add(id, new Machine(this, id));
+    }
+
+    internal World World { get; }
+
+    internal int Seeds { get; }
+
+    internal Network Network { get; }
+
+    internal MemoryPeers Peers { get; }
+
+    internal IReadOnlyList<Machine> Machines => [.. _machines.Values];
+
+    /// <summary>Adds the machine if it is new.</summary>
+    internal Machine this[int id] =>
+        _machines.TryGetValue(id, out var machine) ? machine : _machines[id] = new Machine(this, id);
+
+    internal int NewClientHost() => ++_lastClientHost;
+
+    internal BrokerOptions OptionsOf(int id)
+    {
+        var options = new BrokerOptions();
+        (options.Node.Id, options.Node.DataDir) = (id, $"/data/broker-{id}");
+        options.Cluster.Listener.Port = id;
+        options.Cluster.Seeds =
+        [
+            .. Enumerable
+                .Range(1, Seeds)
+                .Select(static seed => new SeedOptions { Id = seed, Address = $"127.0.0.1:{seed}" }),
+        ];
+        _configure?.Invoke(options);
+        return options;
+    }
+}

@@ -1,0 +1,8 @@
+using RaftLog.ClusterSimulator.Clients;
+
+namespace RaftLog.ClusterSimulator.Claims;
+
+/// <summary>The records of the workload's topics at the end of a run, in the order of each partition.</summary>
+/// <param name="Stored">The records that <c>read_uncommitted</c> returns.</param>
+/// <param name="Visible">The records that <c>read_committed</c> returns.</param>
+internal sealed record FinalLog(IReadOnlyList<Record> Stored, IReadOnlyList<Record> Visible);

@@ -1,0 +1,24 @@
+namespace RaftLog.ClusterSimulator.Claims;
+
+/// <summary>
+/// The product's faults that seeds find, and that are not fixed yet. A violation with one of these causes is counted,
+/// and the run continues. Delete a name together with its fault.
+/// </summary>
+internal static class OpenFaults
+{
+    /// <summary>
+    /// An unclean election aborts a committed transaction, although the survivor has all its records.
+    /// </summary>
+    internal const string ElectionAbortsAcknowledgedCommit = "election-aborts-acknowledged-commit";
+
+    /// <summary>
+    /// After an unclean election of <c>__transaction_state</c>, a transaction stays open in <c>__consumer_offsets</c>.
+    /// Its group cannot fetch offsets, and the cluster is reported as healthy.
+    /// </summary>
+    internal const string CoordinatorElectionBlocksGroup = "coordinator-election-blocks-group";
+
+    /// <summary>
+    /// After an unclean election, a removed member commits its old position, and the group skips records.
+    /// </summary>
+    internal const string RemovedMemberCommitsOldOffset = "removed-member-commits-old-offset";
+}

@@ -1,0 +1,11 @@
+namespace RaftLog.ClusterSimulator.Claims;
+
+/// <summary>The topics of the workload.</summary>
+internal static class Topics
+{
+    /// <summary>The producers write here, and every group reads it.</summary>
+    internal const string Events = "events";
+
+    /// <summary>The output of the exactly-once processor.</summary>
+    internal const string Results = "results";
+}

@@ -1,0 +1,170 @@
+using System.Globalization;
+using System.Net;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Microsoft.AspNetCore.Http;
+using RaftLog.Admin.Models;
+
+namespace RaftLog.ClusterSimulator.Clients;
+
+/// <summary>
+/// The operator's tool: sends Kafka's admin requests, and calls the admin API without HTTP in between.
+/// </summary>
+internal sealed partial class AdminClient(KafkaClient client)
+{
+    private const int TimeoutMs = 5000;
+
+    internal KafkaClient Client => client;
+
+    /// <summary>Returns what <c>raftlog cluster health</c> shows; null if the asked broker does not respond.</summary>
+    internal async Task<Overview?> GetOverviewAsync()
+    {
+        if (client.World.Pick(client.Cluster.Machines) is not { IsReady: true, Process.Endpoints: { } endpoints })
+            return null;
+        var body = new MemoryStream();
+        var context = new DefaultHttpContext();
+        (context.Request.Method, context.Request.Path) = (HttpMethods.Get, "/api/v1/overview");
+        (context.Request.Host, context.Connection.RemoteIpAddress) = (new("localhost"), IPAddress.Loopback);
+        context.Response.Body = body;
+        var served = endpoints.ServeAsync(context);
+        await Task.WhenAny(served, client.Time.DelayAsync(client.RequestTimeout));
+        return served.IsCompleted && context.Response.StatusCode == StatusCodes.Status200OK
+            ? JsonSerializer.Deserialize(body.ToArray(), ApiJson.Default.Overview)
+            : null;
+    }
+
+    /// <summary>The result is TOPIC_ALREADY_EXISTS also if an attempt without a response has succeeded.</summary>
+    internal async Task<ErrorCode> CreateTopicAsync(string name, int partitions, int replicas)
+    {
+        CreateTopicsRequest.CreatableTopic topic = new()
+        {
+            Name = name,
+            NumPartitions = partitions,
+            ReplicationFactor = (short)replicas,
+        };
+        return (
+            await client.CallAnyAsync<CreateTopicsResponse>(
+                new CreateTopicsRequest { Topics = [topic], TimeoutMs = TimeoutMs },
+                7
+            )
+        ).Error();
+    }
+
+    internal async Task<List<int>> ReplicasOfAsync(TopicPartition partition) =>
+        (await client.DescribeAsync(partition.Topic)).Partitions[partition.Partition].ReplicaNodes;
+
+    internal Task<DeleteTopicsResponse?> TryDeleteTopicAsync(string name) =>
+        SendAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = [name], TimeoutMs = TimeoutMs }, 5);
+
+    internal Task<IncrementalAlterConfigsResponse> SetGroupConfigAsync(string group, string name, string value)
+    {
+        const sbyte GroupResource = 32;
+        IncrementalAlterConfigsRequest.AlterConfigsResource resource = new()
+        {
+            ResourceType = GroupResource,
+            ResourceName = group,
+            Configs = [new() { Name = name, Value = value }],
+        };
+        return client.CallAnyAsync<IncrementalAlterConfigsResponse>(
+            new IncrementalAlterConfigsRequest { Resources = [resource] },
+            1
+        );
+    }
+
+    /// <summary>Commits offset 0 in each partition for a group without members.</summary>
+    internal Task<OffsetCommitResponse> SeekToStartAsync(string group, string topic, int partitions)
+    {
+        var offsets = Enumerable
+            .Range(0, partitions)
+            .Select(static index => new OffsetCommitRequest.Partition { PartitionIndex = index });
+        var request = new OffsetCommitRequest
+        {
+            GroupId = group,
+            Topics = [new() { Name = topic, Partitions = [.. offsets] }],
+        };
+        return client.CallAsync<OffsetCommitResponse>(Coordinator.OfGroup(group), request, 8);
+    }
+
+    internal Task<AlterPartitionReassignmentsResponse?> TryReassignAsync(TopicPartition partition, List<int> replicas)
+    {
+        AlterPartitionReassignmentsRequest.ReassignablePartition target = new()
+        {
+            PartitionIndex = partition.Partition,
+            Replicas = replicas,
+        };
+        var request = new AlterPartitionReassignmentsRequest
+        {
+            TimeoutMs = TimeoutMs,
+            Topics = [new() { Name = partition.Topic, Partitions = [target] }],
+        };
+        return SendAsync<AlterPartitionReassignmentsResponse>(request, 0);
+    }
+
+    internal Task<ElectLeadersResponse?> TryElectPreferredLeadersAsync() =>
+        SendAsync<ElectLeadersResponse>(new ElectLeadersRequest { TopicPartitions = null, TimeoutMs = TimeoutMs }, 2);
+
+    /// <summary>Runs <c>elect-leader --unclean --all</c> once.</summary>
+    /// <returns>The first offset that may be lost in each elected partition; null without a response.</returns>
+    internal async Task<List<(TopicPartition Partition, long LostFrom)>?> TryElectUncleanlyAsync()
+    {
+        var request = new ElectLeadersRequest
+        {
+            ElectionType = 1,
+            TopicPartitions = null,
+            TimeoutMs = 4 * TimeoutMs,
+        };
+        var response = await SendAsync<ElectLeadersResponse>(request, 2);
+        return response
+            ?.ReplicaElectionResults.SelectMany(
+                static topic => topic.PartitionResult,
+                static (topic, row) =>
+                    (
+                        Partition: new TopicPartition(topic.Topic, row.PartitionId),
+                        Loss: Loss().Match(row.ErrorMessage ?? "")
+                    )
+            )
+            .Where(static row => row.Loss.Success)
+            .Select(static row =>
+                (row.Partition, long.Parse(row.Loss.Groups[1].ValueSpan, CultureInfo.InvariantCulture))
+            )
+            .ToList();
+    }
+
+    /// <summary>
+    /// Aborts the transactions that have been open and silent for longer than any producer's timeout.
+    /// </summary>
+    internal async Task AbortHangingAsync(TopicPartition partition, TimeSpan silence)
+    {
+        var describe = new DescribeProducersRequest
+        {
+            Topics = [new() { Name = partition.Topic, PartitionIndexes = [partition.Partition] }],
+        };
+        var described = await client.CallAsync<DescribeProducersResponse>(partition, describe, 0);
+        var silentSince = (client.Time.GetUtcNow() - silence).ToUnixTimeMilliseconds();
+        foreach (var producer in described.Topics[0].Partitions[0].ActiveProducers)
+        {
+            if (producer.CurrentTxnStartOffset < 0 || producer.LastTimestamp > silentSince)
+                continue;
+            var marker = new WriteTxnMarkersRequest.WritableTxnMarker
+            {
+                ProducerId = producer.ProducerId,
+                ProducerEpoch = (short)producer.ProducerEpoch,
+                CoordinatorEpoch = producer.CoordinatorEpoch,
+                Topics = [new() { Name = partition.Topic, PartitionIndexes = [partition.Partition] }],
+            };
+            client.World.Count("hanging transaction aborted", $"{partition} offset {producer.CurrentTxnStartOffset}");
+            await client.CallAsync<WriteTxnMarkersResponse>(
+                partition,
+                new WriteTxnMarkersRequest { Markers = [marker] },
+                1
+            );
+        }
+    }
+
+    [GeneratedRegex(@"Records starting at offset (\d+) may be lost")]
+    private static partial Regex Loss();
+
+    private Task<TResponse?> SendAsync<TResponse>(IWireMessage request, short version)
+        where TResponse : class, IKafkaMessage<TResponse> =>
+        client.SendAsync<TResponse>(client.World.Pick(client.Cluster.Machines).Id, request, version);
+}
