@@ -15,12 +15,14 @@ internal static class Search
     /// <summary>The default event budget per bug.</summary>
     private const long EventsMax = 3_000_000;
 
+    private static IEnumerable<PlantedBug> OwnBugs => Bank.Bugs.Where(static bug => bug.Model != Bank.WholeBrokers);
+
     internal static int Run(Arguments arguments)
     {
         var budget = arguments.Events == new Arguments().Events ? EventsMax : arguments.Events;
         var bugs =
             arguments.Bug is { } name ? [Named(name)]
-            : arguments.All ? Bank.Bugs
+            : arguments.All ? OwnBugs
             : Draw(arguments.Draw, arguments.Count);
         var (found, missed) = (0, 0);
         foreach (var bug in bugs)
@@ -36,7 +38,7 @@ internal static class Search
     }
 
     private static PlantedBug Named(string name) =>
-        Bank.Bugs.FirstOrDefault(bug => bug.Name == name)
+        OwnBugs.FirstOrDefault(bug => bug.Name == name)
         ?? throw new UsageException(
             $"--bug {name}: there is no such bug; docs/internals/testing/bug-bank.md says where they are listed"
         );
@@ -86,8 +88,8 @@ internal static class Search
 
     /// <summary>Picks a deterministic sample: the bugs with the smallest hash of the text and the bug's name.</summary>
     private static IEnumerable<PlantedBug> Draw(string text, int count) =>
-        Bank
-            .Bugs.Where(bug => bug.FoundBy is null)
+        OwnBugs
+            .Where(bug => bug.FoundBy is null)
             .OrderBy(
                 bug => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(text + bug.Name))),
                 StringComparer.Ordinal
