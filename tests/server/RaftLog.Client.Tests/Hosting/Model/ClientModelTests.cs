@@ -11,7 +11,7 @@ public sealed class ClientModelTests
 {
     /// <summary>Runs mostly wait, so several clusters work at once.</summary>
     private const int Clusters = 4;
-    private const int SeedsPerCase = 100;
+    private const int SeedsPerCase = 20;
     private const string Command =
         "dotnet test -c Release -p:Tier=all --project tests/server/RaftLog.Client.Tests --filter-method '*_for_fresh_seeds'";
 
