@@ -567,7 +567,9 @@ public sealed class AuditTests
 
         Assert.InRange(dropped, 100, 200);
         Assert.True(bench.Log.HasMessage("Audit queue full"));
-        await topic.DisposeAsync();
+        var disposal = topic.DisposeAsync();
+        bench.Time.Advance(AuditTopic.ShutdownTimeout);
+        await disposal;
         Assert.Equal(AuditTopic.EventsMax + 200, dropped);
     }
 
