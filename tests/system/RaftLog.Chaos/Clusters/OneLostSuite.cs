@@ -54,8 +54,14 @@ internal sealed class OneLostSuite(IReadOnlyList<string> broker, int slack, Verd
         {
             if (!view.WaitUntilWhole(Topic, Replicas, StepMax))
                 throw new TimeoutException($"Not whole before broker {lost + 1} is {how}: {view.Describe(Topic)}");
-            if (!await Polling.UntilAsync(() => SparesOneAsync(cluster, http), StepMax))
-                throw new TimeoutException($"No broker could be spared before broker {lost + 1} is {how}.");
+            string? obstacle = null;
+            if (
+                !await Polling.UntilAsync(
+                    async () => (obstacle = await FindObstacleAsync(cluster, http)) is null,
+                    StepMax
+                )
+            )
+                throw new TimeoutException($"No broker could be spared before broker {lost + 1} is {how}: {obstacle}");
             load.Gaps.Restart();
             Polling.Until(() => load.Gaps.AllAcknowledged(All, 20), StepMax);
             load.Gaps.Restart();
@@ -83,19 +89,19 @@ internal sealed class OneLostSuite(IReadOnlyList<string> broker, int slack, Verd
     }
 
     /// <summary>
-    /// True when the cluster can tolerate losing a broker. Metadata does not show witnesses, and if one is still
-    /// unavailable, the next fault would be a double failure.
+    /// Returns null when the cluster can tolerate losing a broker. Metadata does not show witnesses, and if one is
+    /// still unavailable, the next fault would be a double failure.
     /// </summary>
-    private static async Task<bool> SparesOneAsync(ChaosCluster cluster, HttpClient http)
+    private static async Task<string?> FindObstacleAsync(ChaosCluster cluster, HttpClient http)
     {
         foreach (var broker in Enumerable.Range(0, Brokers))
         {
             using var response = await http.GetAsync(new Uri(cluster.AdminOf(broker), "restartz"));
             if (!response.IsSuccessStatusCode)
-                return false;
+                return $"broker {broker + 1}: {await response.Content.ReadAsStringAsync()}";
         }
 
-        return true;
+        return null;
     }
 
     private static void Wipe(ChaosCluster cluster, int broker)
