@@ -36,7 +36,12 @@ internal sealed class SimulatedProcess(World world) : TimeProvider
                 action();
         });
 
-    internal Task DelayAsync(TimeSpan delay) => Task.Delay(delay, this);
+    internal Task DelayAsync(TimeSpan delay)
+    {
+        var passed = new TaskCompletionSource();
+        After(delay, passed.SetResult);
+        return passed.Task;
+    }
 
     private sealed class Timer(SimulatedProcess process, TimerCallback callback, object? state) : ITimer
     {

@@ -45,7 +45,7 @@ internal sealed class World(ulong seed, TextWriter? trace = null)
         ThreadPool.GetMaxThreads(out var threads, out _);
         return threads == 1
             ? Task.Run(() => RunOnPoolAsync(scenario))
-            : throw new InvalidOperationException($"The thread pool has {threads} threads. Import OneThread.props.");
+            : throw new InvalidOperationException($"The thread pool has {threads} threads, but must have one.");
     }
 
     internal void After(TimeSpan delay, Action action)
