@@ -50,7 +50,7 @@ internal sealed class BrokerProcess
     /// <summary>Null in the first moments of the start.</summary>
     internal SimulatedEndpoints? Endpoints { get; private set; }
 
-    /// <summary>Ends the process without running any more of its timers. Its connections close.</summary>
+    /// <summary>Ends the process: its timers stop, and its connections close.</summary>
     internal void End()
     {
         Time.HasEnded = true;
