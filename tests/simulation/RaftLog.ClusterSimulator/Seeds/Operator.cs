@@ -19,7 +19,7 @@ internal enum Procedure
 
     Growth,
 
-    /// <summary>Replaces one disk of a healthy _cluster.</summary>
+    /// <summary>Replaces one disk of a healthy cluster.</summary>
     DiskReplacement,
 }
 
