@@ -1,6 +1,9 @@
 using RaftLog.ClusterSimulator.Runtime;
+using RaftLog.Configs;
+using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Configuration;
+using RaftLog.Storage.Objects;
 
 namespace RaftLog.ClusterSimulator.Brokers;
 
@@ -27,6 +30,15 @@ internal sealed class SimulatedCluster
     internal Network Network { get; }
 
     internal MemoryPeers Peers { get; }
+
+    /// <summary>The highest format level of the brokers that start from now on. Simulates another release.</summary>
+    internal int FormatLevelMax { get; set; } = ClusterFeatures.FormatLevelMax;
+
+    /// <summary>Null selects the product's timing of broker sessions.</summary>
+    internal SessionOptions? Sessions { get; init; }
+
+    /// <summary>Connects a process to the store that <c>tiering.url</c> names.</summary>
+    internal Func<SimulatedProcess, IObjectStore>? OpenStore { get; init; }
 
     internal IReadOnlyList<Machine> Machines => [.. _machines.Values];
 
