@@ -62,6 +62,19 @@ internal sealed partial class CliScenario(LiveCluster live)
             ct: TestContext.Current.CancellationToken
         );
         await SettleAsync();
+
+        // A broker without a replica learns the first leaders from later metadata, and shows them as offline until then.
+        await Waiting.UntilAsync(
+            () =>
+                Task.FromResult(
+                    live.Cluster.Brokers.All(broker =>
+                        broker
+                            .Server?.Member.Metadata.Image.TopicsByName[topic]
+                            .Partitions.All(static each => !each.Leader.IsNone) != false
+                    )
+                ),
+            RunningCommand.WaitTimeout
+        );
     }
 
     /// <summary>Waits until metadata has propagated to all running brokers.</summary>
