@@ -138,6 +138,8 @@ public sealed class StateMachineReplica
             // RaftReplica fails pending commands itself.
         }
 
+        void IReplicaListener.CheckInvariants() => Replica.Log.CheckInvariants();
+
         void IReplicaListener.RoundEnded()
         {
             // A replaced instance must not publish its status.

@@ -485,6 +485,15 @@ public sealed class Partition : IReplicaListener
         _produces.Stopped();
     }
 
+    void IReplicaListener.CheckInvariants()
+    {
+        _log.CheckInvariants();
+        Invariant.Check(_state.Transactions.LastStableOffset <= _log.HighWatermark);
+
+        // A follower can apply a trim or a snapshot before it learns that the records below are committed.
+        Invariant.Check(_state.LogStartOffset <= _log.HighWatermark || !_log.CanServe);
+    }
+
     void IReplicaListener.RoundEnded()
     {
         _produces.RoundEnded();

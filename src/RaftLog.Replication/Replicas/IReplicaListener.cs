@@ -24,6 +24,9 @@ internal interface IReplicaListener
 
     void DiskFilled();
 
+    /// <summary>Called in each round, before anything is published. An exception stops this replica.</summary>
+    void CheckInvariants();
+
     /// <summary>A pump round has ended, so state may now be published to other threads.</summary>
     void RoundEnded();
 }

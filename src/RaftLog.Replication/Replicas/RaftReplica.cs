@@ -380,6 +380,9 @@ internal sealed partial class RaftReplica : ILogAppender, IRepairActions, ILogOb
                 if (Corruption.RoundEnded() is { } corruption)
                     StopAndRefill(corruption);
             }
+
+            if (!Log.IsStopped)
+                _listener.CheckInvariants();
         }
         catch (WitnessOvertakenException e)
         {

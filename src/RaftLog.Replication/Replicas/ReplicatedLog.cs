@@ -295,6 +295,14 @@ internal sealed class ReplicatedLog
 
     internal void ReplacementIsDurable() => IsBeingReplaced = false;
 
+    /// <summary>Asserts the order of the log's positions.</summary>
+    internal void CheckInvariants()
+    {
+        Invariant.Check(CommitIndex <= _log.LastIndex);
+        Invariant.Check(_log.FirstOffset <= _log.EndOffset);
+        Invariant.Check(HighWatermark <= _log.EndOffset);
+    }
+
     /// <summary>
     /// Returns the state to save between segment rolls, or null if no save is due. Reopening and truncation replay from
     /// the saved state instead of from the start of a large segment.
