@@ -1,3 +1,4 @@
+using System.Net;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server;
 
@@ -32,6 +33,13 @@ public sealed class EmbeddedBroker : IAsyncDisposable
 
     /// <summary>The running server; null while the broker is down.</summary>
     internal BrokerServer? Server => _broker.Server;
+
+    internal BrokerServer RunningServer => Server ?? throw new InvalidOperationException("The broker is down.");
+
+    /// <summary>The bound address of the first Kafka listener.</summary>
+    internal IPEndPoint KafkaEndpoint => RunningServer.KafkaEndpoints[0];
+
+    internal IPEndPoint AdminEndpoint => RunningServer.AdminEndpoint;
 
     /// <summary>Starts a broker; completes once clients can use it and its topics.</summary>
     /// <param name="options">The options, which are copied; null for an in-memory broker without topics.</param>

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Client;
 using RaftLog.Server.Configuration;
+using RaftLog.Server.Hosting;
 
 namespace RaftLog.Testing;
 
@@ -61,8 +62,16 @@ public sealed class EmbeddedBrokerOptions
     /// <summary>The broker's logger factory; null disables logging.</summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 
-    /// <summary>Applies final overrides to each broker's options, for authentication and authorization tests.</summary>
+    /// <summary>Applies final overrides to each broker's options.</summary>
     internal Action<BrokerOptions>? Alter { get; set; }
+
+    /// <summary>Replaces the system clock and <see cref="EmbeddedBroker.Time"/>.</summary>
+    internal TimeProvider? Clock { get; set; }
+
+    internal RequestTuning TuneRequests { get; set; } = new();
+
+    /// <inheritdoc cref="Server.BrokerDependencies.PoisonsPayloads"/>
+    internal bool PoisonsPayloads { get; set; }
 
     /// <summary>The time without heartbeats after which a cluster's broker is fenced; null for a few seconds.</summary>
     internal TimeSpan? SessionTimeout { get; set; }

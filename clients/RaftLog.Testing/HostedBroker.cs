@@ -8,6 +8,7 @@ using RaftLog.Server;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Configuration;
+using RaftLog.Server.Hosting;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Testing;
@@ -50,6 +51,9 @@ internal sealed class HostedBroker : IAsyncDisposable
     private readonly ClusterNodeSettings? _node;
     private readonly SessionOptions _sessions;
     private readonly int _formatLevelMax;
+    private readonly TimeProvider? _clock;
+    private readonly RequestTuning _tuneRequests;
+    private readonly bool _poisonsPayloads;
     private readonly TestObjectStore? _objectStore;
     private MemoryDisk? _memory;
     private BrokerServer? _server;
@@ -63,6 +67,8 @@ internal sealed class HostedBroker : IAsyncDisposable
     {
         _node = node;
         _formatLevelMax = options.FormatLevelMax;
+        _clock = node?.Clock ?? options.Clock;
+        (_tuneRequests, _poisonsPayloads) = (options.TuneRequests, options.PoisonsPayloads);
         _sessions = options.SessionTimeout is { } timeout
             ? Sessions with
             {
@@ -263,8 +269,8 @@ internal sealed class HostedBroker : IAsyncDisposable
         new()
         {
             LoggerFactory = _loggers,
-            Time = _node?.Clock,
-            Calendar = _node?.Clock ?? Time,
+            Time = _clock,
+            Calendar = _clock ?? Time,
             ObjectStore = _objectStore?.Store,
             OpenDisk = location => new FaultyDisk(_memory ?? _node?.Disk ?? new PosixDisk(location), Faults.Disk),
             RequestFaults = Faults.Requests,
@@ -276,6 +282,8 @@ internal sealed class HostedBroker : IAsyncDisposable
                         Threads = limits.Threads with { Flush = DiskThreads, Commit = 1, Read = DiskThreads },
                     }
                     : limits,
+            TuneRequests = _tuneRequests,
+            PoisonsPayloads = _poisonsPayloads,
             OpenPeerNetwork = _node?.OpenNetwork,
             Sessions = _node is null ? null : _sessions,
             FormatLevelMax = _formatLevelMax,

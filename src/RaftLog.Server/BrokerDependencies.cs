@@ -63,6 +63,11 @@ public sealed class BrokerDependencies
 
     internal Func<ReplicationOptions, ReplicationOptions> TuneReplication { get; init; } = static options => options;
 
+    internal RequestTuning TuneRequests { get; init; } = new();
+
+    /// <summary>True to overwrite each released record buffer, which exposes a use after release.</summary>
+    internal bool PoisonsPayloads { get; init; }
+
     /// <summary>Supplies the threads that wait for the disk. Null starts real threads.</summary>
     internal Func<IDiskThreads>? StartDiskThreads { get; init; }
 
@@ -92,6 +97,7 @@ public sealed class BrokerDependencies
             StartDiskThreads,
             Random,
             TuneReplication,
+            PoisonsPayloads,
             OpenDisk,
             ObjectStore
         );

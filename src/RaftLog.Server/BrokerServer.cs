@@ -7,6 +7,7 @@ using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
+using RaftLog.Server.KafkaApi.Connections;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server;
@@ -53,6 +54,9 @@ public sealed class BrokerServer : IAsyncDisposable
 
     /// <summary>The storage and Raft groups, for in-process tests.</summary>
     internal BrokerNode Node => _node;
+
+    /// <summary>The state of the client connections, for in-process tests.</summary>
+    internal ConnectionServices Connections => _endpoints.Composition.Connections;
 
     /// <summary>The bound addresses of the Kafka listeners, in configuration order.</summary>
     public IReadOnlyList<IPEndPoint> KafkaEndpoints => _endpoints.Kafka;
@@ -195,6 +199,7 @@ public sealed class BrokerServer : IAsyncDisposable
                 ?? new UnboundEndpoints(options, limits, listensToPeers, metrics, health, time, loggers)
                 {
                     RequestFaults = dependencies.RequestFaults,
+                    Tuning = dependencies.TuneRequests,
                 },
             CancellationToken.None
         );

@@ -51,7 +51,7 @@ internal sealed class BrokerNode
         Logger = loggers.CreateLogger("RaftLog.Server");
         Random = dependencies.Random;
         var memory = limits.Memory;
-        Payloads = new PayloadPool(memory.IdleBufferBytes);
+        Payloads = new PayloadPool(memory.IdleBufferBytes, dependencies.PoisonsPayloads);
         TailCache = new TailCacheBudget(memory.TailCacheBytes);
         _sessions = dependencies.Sessions ?? new SessionOptions();
         FormatLevelMax = dependencies.FormatLevelMax;

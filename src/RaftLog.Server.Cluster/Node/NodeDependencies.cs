@@ -18,6 +18,7 @@ internal sealed record NodeDependencies(
     Func<IDiskThreads>? StartDiskThreads,
     RandomSource Random,
     Func<ReplicationOptions, ReplicationOptions> TuneReplication,
+    bool PoisonsPayloads,
     Func<string, IDisk>? OpenDisk,
     IObjectStore? ObjectStore
 );

@@ -53,6 +53,8 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     /// <summary>The schema registry's port; null if it is disabled.</summary>
     internal RegistryListener? Registry { get; init; }
 
+    internal RequestTuning Tuning { get; init; } = new();
+
     internal ConnectionServices Connections =>
         _connections ?? throw new InvalidOperationException("CreateServices must be called first.");
 
@@ -105,15 +107,8 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var highWatermarks = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);
         node.Calls.Register(PeerCallKind.ReadPartitionEnds, highWatermarks.HandleAsync);
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, highWatermarks));
-        var handlers = CreateHandlerServices(
-            node,
-            member.Metadata,
-            coordinators,
-            _groups,
-            _transactions,
-            shares,
-            metrics,
-            loggers
+        var handlers = Tuning.Handlers(
+            CreateHandlerServices(node, member.Metadata, coordinators, _groups, _transactions, shares, metrics, loggers)
         );
         metrics.KafkaNames?.ReadFrom(
             new LayoutSource(member.Metadata, handlers.Leadership, node.Options.Listeners[0].Name)
@@ -297,23 +292,23 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         ILoggerFactory loggers
     )
     {
-        var apis = ServedApis.Build(handlers);
+        var apis = Tuning.Apis(ServedApis.Build(handlers));
         node.Calls.RegisterController(PeerCallKind.ForwardRequest, new ForwardedRequests(apis, node.Time).HandleAsync);
         var logger = loggers.CreateLogger("RaftLog.Server.Connections");
         var connections = new ConnectionServices(
-            OptionsOf(node.Options.Network, node.Limits),
+            Tuning.Connections(OptionsOf(node.Options.Network, node.Limits)),
             apis,
             handlers.Metrics,
             node.Payloads,
             handlers.Quotas,
-            node.Time,
+            handlers.Time,
             logger
         )
         {
             Faults = requestFaults,
             Authentication = new AuthenticationServices(
                 new UserDirectory(() => handlers.Cluster.Image, node.Administrator),
-                node.Time,
+                handlers.Time,
                 logger
             )
             {

@@ -133,6 +133,8 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
     /// <summary>Faults to inject into client requests, or null for none.</summary>
     internal IRequestFaults? RequestFaults { get; init; }
 
+    internal RequestTuning Tuning { get; init; } = new();
+
     public List<string> ListenersWithoutKeys() =>
         [
             .. _options
@@ -166,6 +168,7 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
         var composition = new BrokerComposition(RequestFaults, () => _isOpen.Task.IsCompletedSuccessfully)
         {
             Registry = _registry,
+            Tuning = Tuning,
         };
         return new Endpoints(_application, _application.StopAsync, _isOpen, [.. Owned()])
         {
