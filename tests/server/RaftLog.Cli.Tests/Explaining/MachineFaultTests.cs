@@ -1,6 +1,5 @@
-using RaftLog.Server;
 using RaftLog.Server.Configuration;
-using RaftLog.Storage.Disks;
+using RaftLog.Testing;
 
 namespace RaftLog.Cli.Tests.Explaining;
 
@@ -28,8 +27,8 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
             )
         );
         _shell = live.WithoutBroker();
-        _shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = $"{_machines[0].Server!.KafkaEndpoints[0]}";
-        _shell.Variables["RAFTLOG_ADMIN_URL"] = $"http://{_machines[0].Server!.AdminEndpoint}";
+        _shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = $"{_machines[0].Broker!.KafkaEndpoint}";
+        _shell.Variables["RAFTLOG_ADMIN_URL"] = $"http://{_machines[0].Broker!.AdminEndpoint}";
         await _shell.UntilAsync("topic create orders --replicas 3", static outcome =>
             outcome.ExitCode is ExitCode.Success or ExitCode.Conflict
         );
@@ -74,7 +73,7 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
 
         Assert.Contains(
             "the certificate in cluster.listener.tls has expired, so this broker could not start again",
-            _machines[1].Server!.Health.ReasonsAgainstRestart()
+            _machines[1].Broker!.RunningServer.Health.ReasonsAgainstRestart()
         );
         (await _shell.RunAsync("cluster restart-check 2")).Expect(ExitCode.Failed);
         await _shell.UntilAsync("cluster health", static health =>
@@ -90,8 +89,7 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
     {
         using var other = new CertificateFolder();
         using var giveUp = new CancellationTokenSource();
-        await _machines[2].Server!.DisposeAsync();
-        _machines[2].Server = null;
+        await _machines[2].Broker!.StopAsync();
         await ExplainOutput.ByAsync(_shell, Question, "brokerDown", static seen =>
             seen.Evidence.Contains("refused", StringComparison.Ordinal)
         );
@@ -115,59 +113,54 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
 
     private sealed class Machine(int id) : TimeProvider, IAsyncDisposable
     {
-        private readonly MemoryDisk _disk = new();
+        private readonly PeerListenerOptions _listener = new() { Address = "127.0.0.1" };
         private readonly HeldPort _held = HeldPort.ForListener();
 
         internal int Id => id;
 
         internal TimeSpan Ahead { get; set; }
 
-        internal BrokerServer? Server { get; set; }
+        internal EmbeddedBroker? Broker { get; private set; }
 
         public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Ahead;
 
         public async ValueTask DisposeAsync()
         {
-            if (Server is not null)
-                await Server.CrashAsync();
+            if (Broker is not null)
+            {
+                await Broker.CrashAsync();
+                await Broker.DisposeAsync();
+            }
+
             _held.Dispose();
         }
 
         internal async Task StartAsync(Machine[] all, string certificate, string authority, CancellationToken giveUp)
         {
-            var options = new BrokerOptions
+            _listener.Port = _held.EndPoint.Port;
+            _listener.Tls = new()
             {
-                Node = { Id = Id, DataDir = "/data" },
-                Listeners = [new ListenerOptions { Address = "127.0.0.1", Port = 0 }],
-                Admin = { Address = "127.0.0.1", Port = 0 },
-                Cluster =
-                {
-                    Listener =
-                    {
-                        Address = "127.0.0.1",
-                        Port = _held.EndPoint.Port,
-                        Tls =
-                        {
-                            Certificate = certificate,
-                            Key = certificate,
-                            Ca = authority,
-                        },
-                    },
-                    Seeds =
-                    [
-                        .. all.Select(static machine => new SeedOptions
-                        {
-                            Id = machine.Id,
-                            Address = $"{machine._held.EndPoint}",
-                        }),
-                    ],
-                },
+                Certificate = certificate,
+                Key = certificate,
+                Ca = authority,
             };
-            Server = await BrokerServer.StartAsync(
-                options,
-                new BrokerDependencies { Time = this, OpenDisk = _ => _disk },
-                giveUp
-            );
+            if (Broker is null)
+                Broker = await EmbeddedBroker.StartAsync(new() { Clock = this, Alter = Join }, giveUp);
+            else
+                await Broker.StartAgainAsync(giveUp);
+
+            void Join(BrokerOptions options)
+            {
+                (options.Node.Id, options.Cluster.Listener) = (Id, _listener);
+                options.Cluster.Seeds =
+                [
+                    .. all.Select(static machine => new SeedOptions
+                    {
+                        Id = machine.Id,
+                        Address = $"{machine._held.EndPoint}",
+                    }),
+                ];
+            }
         }
     }
 }

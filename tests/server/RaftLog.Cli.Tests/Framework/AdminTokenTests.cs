@@ -1,5 +1,5 @@
-using RaftLog.Server;
 using RaftLog.Server.Configuration;
+using RaftLog.Testing;
 
 namespace RaftLog.Cli.Tests.Framework;
 
@@ -9,17 +9,14 @@ public class AdminTokenTests(LiveCluster live)
     public async Task The_OAUTHBEARER_token_also_authenticates_to_the_admin_API()
     {
         using var issuer = new TokenIssuer();
-        var options = new BrokerOptions { Node = { DataDir = NodeOptions.InMemoryDataDir }, Admin = { Port = 0 } };
-        options.Listeners = [new() { Port = 0 }];
-        options.Admin.OAuth = new()
+        var oauth = new ListenerOAuthOptions
         {
             Issuer = issuer.Name,
             Audience = TokenIssuer.Audience,
             JwksFile = issuer.JwksFile,
         };
-        await using var broker = await BrokerServer.StartAsync(
-            options,
-            new BrokerDependencies(),
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new() { Alter = options => options.Admin.OAuth = oauth },
             TestContext.Current.CancellationToken
         );
         var shell = live.WithoutBroker();

@@ -1,6 +1,6 @@
 using RaftLog.Protocol;
-using RaftLog.Server;
 using RaftLog.Server.Configuration;
+using RaftLog.Testing;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Client.Tests.Admin;
@@ -118,7 +118,7 @@ public class AccessAdminTests
     }
 
     private static RaftLogClient Connect(
-        BrokerServer broker,
+        EmbeddedBroker broker,
         string user,
         string password,
         SaslMechanism mechanism = SaslMechanism.ScramSha512
@@ -136,31 +136,22 @@ public class AccessAdminTests
             }
         );
 
-    private static Task<BrokerServer> StartAsync()
-    {
-        var sasl = new ListenerSaslOptions
-        {
-            Mechanisms = [ListenerSaslMechanism.ScramSha256, ListenerSaslMechanism.ScramSha512],
-        };
-        var options = new BrokerOptions
-        {
-            Node = { DataDir = NodeOptions.InMemoryDataDir },
-            Listeners =
-            [
-                new ListenerOptions
-                {
-                    Port = 0,
-                    Security = ListenerSecurity.SaslPlaintext,
-                    Sasl = sasl,
-                },
-            ],
-            Security =
+    private static Task<EmbeddedBroker> StartAsync() =>
+        EmbeddedBroker.StartAsync(
+            new()
             {
-                Administrator = { Name = "admin", Password = "first-secret" },
-                Authorizer = AuthorizerKind.Acl,
+                Alter = static options =>
+                {
+                    options.Listeners[0].Security = ListenerSecurity.SaslPlaintext;
+                    options.Listeners[0].Sasl.Mechanisms =
+                    [
+                        ListenerSaslMechanism.ScramSha256,
+                        ListenerSaslMechanism.ScramSha512,
+                    ];
+                    options.Security.Administrator = new() { Name = "admin", Password = "first-secret" };
+                    options.Security.Authorizer = AuthorizerKind.Acl;
+                },
             },
-            Admin = { Port = 0 },
-        };
-        return BrokerServer.StartAsync(options, cancellationToken: Ct);
-    }
+            Ct
+        );
 }

@@ -1,7 +1,6 @@
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
-using RaftLog.Server;
-using RaftLog.Server.Configuration;
+using RaftLog.Testing;
 
 namespace RaftLog.Client.Tests.Producing;
 
@@ -16,14 +15,18 @@ public class RequestLimitTests
     public async Task The_leaders_limit_decides_and_a_failed_lookup_fails_no_record(bool firstLookupFails)
     {
         await using var proxy = new FaultProxy();
-        var options = new BrokerOptions { Listeners = [new ListenerOptions { Port = 0, Advertised = proxy.Address }] };
-        (options.Node.DataDir, options.Admin.Port, options.Network.RequestBytesMax) = (
-            NodeOptions.InMemoryDataDir,
-            0,
-            10_000
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new()
+            {
+                Alter = options =>
+                {
+                    options.Listeners[0].Advertised = proxy.Address;
+                    options.Network.RequestBytesMax = 10_000;
+                },
+            },
+            Ct
         );
-        await using var broker = await BrokerServer.StartAsync(options, cancellationToken: Ct);
-        proxy.Broker = broker.KafkaEndpoints[0];
+        proxy.Broker = broker.KafkaEndpoint;
         await using var client = new RaftLogClient(
             new RaftLogClientOptions { BootstrapServers = proxy.Address, RetryBackoff = TimeSpan.FromMilliseconds(10) }
         );

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Protocol;
-using RaftLog.Server;
 using RaftLog.Server.Configuration;
+using RaftLog.Testing;
 
 namespace RaftLog.Client.Tests.Security;
 
@@ -119,10 +119,10 @@ public sealed class SaslListenerTests
                 .Select(static line => line.Split(' ')[^1]);
     }
 
-    private static RaftLogClient Connect(BrokerServer broker, SaslMechanism mechanism, string password) =>
+    private static RaftLogClient Connect(EmbeddedBroker broker, SaslMechanism mechanism, string password) =>
         new(Options(broker, mechanism, password));
 
-    private static RaftLogClientOptions Options(BrokerServer broker, SaslMechanism mechanism, string password) =>
+    private static RaftLogClientOptions Options(EmbeddedBroker broker, SaslMechanism mechanism, string password) =>
         new()
         {
             BootstrapServers = broker.BootstrapServers,
@@ -135,35 +135,26 @@ public sealed class SaslListenerTests
             },
         };
 
-    private static Task<BrokerServer> StartAsync(TimeSpan? sessionLifetime = null, ListenerTlsOptions? tls = null)
-    {
-        var sasl = new ListenerSaslOptions
-        {
-            Mechanisms =
-            [
-                ListenerSaslMechanism.Plain,
-                ListenerSaslMechanism.ScramSha256,
-                ListenerSaslMechanism.ScramSha512,
-            ],
-            SessionLifetime = sessionLifetime,
-        };
-        var security = tls is null ? ListenerSecurity.SaslPlaintext : ListenerSecurity.SaslTls;
-        var options = new BrokerOptions
-        {
-            Node = { DataDir = NodeOptions.InMemoryDataDir },
-            Listeners =
-            [
-                new ListenerOptions
+    private static Task<EmbeddedBroker> StartAsync(TimeSpan? sessionLifetime = null, ListenerTlsOptions? tls = null) =>
+        EmbeddedBroker.StartAsync(
+            new()
+            {
+                Tls = tls,
+                Alter = options =>
                 {
-                    Port = 0,
-                    Security = security,
-                    Sasl = sasl,
-                    Tls = tls ?? new(),
+                    options.Listeners[0].Security = tls is null
+                        ? ListenerSecurity.SaslPlaintext
+                        : ListenerSecurity.SaslTls;
+                    options.Listeners[0].Sasl.Mechanisms =
+                    [
+                        ListenerSaslMechanism.Plain,
+                        ListenerSaslMechanism.ScramSha256,
+                        ListenerSaslMechanism.ScramSha512,
+                    ];
+                    options.Listeners[0].Sasl.SessionLifetime = sessionLifetime;
+                    options.Security.Administrator = new() { Name = "admin", Password = "first-secret" };
                 },
-            ],
-            Security = { Administrator = { Name = "admin", Password = "first-secret" } },
-            Admin = { Port = 0 },
-        };
-        return BrokerServer.StartAsync(options, cancellationToken: Ct);
-    }
+            },
+            Ct
+        );
 }

@@ -1,5 +1,5 @@
-using RaftLog.Server;
 using RaftLog.Server.Configuration;
+using RaftLog.Testing;
 
 namespace RaftLog.Client.Tests.Security;
 
@@ -47,22 +47,6 @@ public sealed class TlsListenerTests : IDisposable
         Assert.Equal(sent.Count, read);
     }
 
-    private static Task<BrokerServer> StartAsync(ListenerTlsOptions tls)
-    {
-        var options = new BrokerOptions
-        {
-            Node = { DataDir = NodeOptions.InMemoryDataDir },
-            Listeners =
-            [
-                new ListenerOptions
-                {
-                    Port = 0,
-                    Security = ListenerSecurity.Tls,
-                    Tls = tls,
-                },
-            ],
-            Admin = { Port = 0 },
-        };
-        return BrokerServer.StartAsync(options, cancellationToken: Ct);
-    }
+    private static Task<EmbeddedBroker> StartAsync(ListenerTlsOptions tls) =>
+        EmbeddedBroker.StartAsync(new() { Tls = tls }, Ct);
 }

@@ -13,6 +13,7 @@ using RaftLog.Server.Security.Authentication;
 using RaftLog.Server.Tests.Configuration;
 using RaftLog.Server.Tests.Security;
 using RaftLog.Server.Tests.Security.Tls;
+using RaftLog.Testing;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
@@ -238,14 +239,16 @@ public sealed class AdminAccessTests : IDisposable
     [Fact]
     public async Task The_administrator_gets_into_the_API_when_listeners_require_certificates_only()
     {
-        var options = OnLoopback();
         var tls = _folder.WriteForClients("broker", _authority);
         (tls.ClientAuth, tls.Ca) = (TlsClientAuth.Require, Write("ca", _authority.Pem));
-        (options.Listeners[0].Security, options.Listeners[0].Tls) = (ListenerSecurity.Tls, tls);
-        options.Security.Administrator = new() { Name = "admin", Password = "first-secret" };
-        await using var broker = await BrokerServer.StartAsync(
-            options,
-            cancellationToken: TestContext.Current.CancellationToken
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new()
+            {
+                Tls = tls,
+                Alter = static options =>
+                    options.Security.Administrator = new() { Name = "admin", Password = "first-secret" },
+            },
+            TestContext.Current.CancellationToken
         );
 
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(broker, "/api/v1/topics", "localhost"));
@@ -268,11 +271,9 @@ public sealed class AdminAccessTests : IDisposable
         HttpStatusCode status
     )
     {
-        var options = OnLoopback();
-        options.Admin.Insecure = isInsecure;
-        await using var broker = await BrokerServer.StartAsync(
-            options,
-            cancellationToken: TestContext.Current.CancellationToken
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new() { Alter = options => options.Admin.Insecure = isInsecure },
+            TestContext.Current.CancellationToken
         );
 
         Assert.Equal(status, await StatusAsync(broker, path, host));
@@ -282,7 +283,10 @@ public sealed class AdminAccessTests : IDisposable
     public async Task The_restart_lease_needs_a_user_with_Alter_or_a_client_on_the_same_machine()
     {
         await using var broker = await StartAsync();
-        var routes = AdminEndpoints.CreateHandler(new BrokerMetrics(new(), Names.ForMetrics()), broker.Health);
+        var routes = AdminEndpoints.CreateHandler(
+            new BrokerMetrics(new(), Names.ForMetrics()),
+            broker.RunningServer.Health
+        );
 
         foreach (
             var (address, origin) in (List<(string, string?)>)[("192.0.2.1", null), ("::1", "http://page.example")]
@@ -311,16 +315,8 @@ public sealed class AdminAccessTests : IDisposable
             (await GetAsync(broker, "/restartz", login, HttpMethod.Put)).Status;
     }
 
-    private static BrokerOptions OnLoopback() =>
-        new()
-        {
-            Node = { DataDir = NodeOptions.InMemoryDataDir },
-            Listeners = [new() { Port = 0 }],
-            Admin = { Port = 0 },
-        };
-
     private static async Task<HttpStatusCode> StatusAsync(
-        BrokerServer broker,
+        EmbeddedBroker broker,
         string path,
         string host,
         AuthenticationHeaderValue? login = null
@@ -335,35 +331,32 @@ public sealed class AdminAccessTests : IDisposable
         return response.StatusCode;
     }
 
-    private async Task<BrokerServer> StartAsync(
+    private Task<EmbeddedBroker> StartAsync(
         TlsClientAuth clientAuth = TlsClientAuth.None,
         int? connectionsPerIpMax = null
-    )
-    {
-        var options = new BrokerOptions
-        {
-            Admin =
+    ) =>
+        EmbeddedBroker.StartAsync(
+            new()
             {
-                Port = 0,
-                Tls = _folder.WriteForClients("broker", _authority),
-                TokenFile = Write("token", Token),
+                LoggerFactory = _log,
+                Alter = options =>
+                {
+                    options.Admin.Tls = _folder.WriteForClients("broker", _authority);
+                    options.Admin.TokenFile = Write("token", Token);
+                    options.Security.Administrator = new() { Name = "admin", Password = "first-secret" };
+                    options.Network.ConnectionsPerIpMax = connectionsPerIpMax;
+                    if (clientAuth != TlsClientAuth.None)
+                        (options.Admin.Tls.ClientAuth, options.Admin.Tls.Ca) = (
+                            clientAuth,
+                            Write("ca", _authority.Pem)
+                        );
+                },
             },
-            Security = { Administrator = { Name = "admin", Password = "first-secret" } },
-        };
-        options.Network.ConnectionsPerIpMax = connectionsPerIpMax;
-        options.Node.DataDir = NodeOptions.InMemoryDataDir;
-        options.Listeners[0].Port = 0;
-        if (clientAuth != TlsClientAuth.None)
-            (options.Admin.Tls.ClientAuth, options.Admin.Tls.Ca) = (clientAuth, Write("ca", _authority.Pem));
-        return await BrokerServer.StartAsync(
-            options,
-            new BrokerDependencies { LoggerFactory = _log },
             TestContext.Current.CancellationToken
         );
-    }
 
     private static async Task<(HttpStatusCode Status, string Text)> GetAsync(
-        BrokerServer broker,
+        EmbeddedBroker broker,
         string path,
         AuthenticationHeaderValue? login = null,
         HttpMethod? method = null,

@@ -1,4 +1,5 @@
 using RaftLog.Server.Configuration;
+using RaftLog.Testing;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
@@ -10,13 +11,14 @@ namespace RaftLog.Server.Tests.AdminApi;
 internal sealed class OidcBroker : IAsyncDisposable
 {
     private readonly List<ApiClient> _clients = [];
-    private BrokerServer? _server;
+    private EmbeddedBroker? _broker;
 
     internal TokenIssuer Issuer { get; } = new();
 
     internal RecordedLog Log { get; } = new();
 
-    internal BrokerServer Server => _server ?? throw new InvalidOperationException("The broker is not started.");
+    internal BrokerServer Server =>
+        _broker?.Server ?? throw new InvalidOperationException("The broker is not started.");
 
     internal static ListenerOAuthOptions Trusting(TokenIssuer issuer) =>
         new()
@@ -26,24 +28,23 @@ internal sealed class OidcBroker : IAsyncDisposable
             JwksFile = issuer.JwksFile,
         };
 
-    internal async Task StartAsync(Action<BrokerOptions>? alter = null)
-    {
-        var options = new BrokerOptions
-        {
-            Node = { DataDir = NodeOptions.InMemoryDataDir },
-            Listeners = [new ListenerOptions { Port = 0 }],
-            Admin = { Port = 0, OAuth = Trusting(Issuer) },
-            Security = { Authorizer = AuthorizerKind.Acl, SuperUsers = ["User:root", "User:ANONYMOUS"] },
-            Groups = { ["offsets.topic.num.partitions"] = "1" },
-            Transactions = { ["transaction.state.log.num.partitions"] = "1" },
-        };
-        alter?.Invoke(options);
-        _server = await BrokerServer.StartAsync(
-            options,
-            new BrokerDependencies { LoggerFactory = Log },
+    internal async Task StartAsync(Action<BrokerOptions>? alter = null) =>
+        _broker = await EmbeddedBroker.StartAsync(
+            new()
+            {
+                LoggerFactory = Log,
+                Groups = { ["offsets.topic.num.partitions"] = "1" },
+                Transactions = { ["transaction.state.log.num.partitions"] = "1" },
+                Alter = options =>
+                {
+                    options.Admin.OAuth = Trusting(Issuer);
+                    options.Security.Authorizer = AuthorizerKind.Acl;
+                    options.Security.SuperUsers = ["User:root", "User:ANONYMOUS"];
+                    alter?.Invoke(options);
+                },
+            },
             TestContext.Current.CancellationToken
         );
-    }
 
     internal ApiClient As(string user) => WithToken(Issuer.TokenFor(user));
 
@@ -67,8 +68,8 @@ internal sealed class OidcBroker : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _clients.ForEach(static client => client.Dispose());
-        if (_server is not null)
-            await _server.DisposeAsync();
+        if (_broker is not null)
+            await _broker.DisposeAsync();
         Issuer.Dispose();
         Log.Dispose();
     }

@@ -98,20 +98,17 @@ public class AccessTests
                 },
             },
         };
-        await using var broker = await BrokerServer.StartAsync(
+        await using var broker = await EmbeddedBroker.StartAsync(
             new()
             {
-                Node = { DataDir = NodeOptions.InMemoryDataDir },
-                Admin = { Port = 0 },
-                Listeners = [new() { Port = 0 }, secured],
-                SchemaRegistry =
+                Alter = options =>
                 {
-                    Port = 0,
-                    Listener = "secured",
-                    MemoryMax = 1 << 20,
+                    options.Listeners.Add(secured);
+                    options.SchemaRegistry.Listener = "secured";
+                    options.SchemaRegistry.MemoryMax = 1 << 20;
                 },
             },
-            cancellationToken: Cancel
+            Cancel
         );
         var trust = new X509ChainPolicy
         {
@@ -131,7 +128,7 @@ public class AccessTests
         using var client = new SchemaRegistryClient(
             new SchemaRegistryClientOptions
             {
-                Url = broker.SchemaRegistryUrl ?? "",
+                Url = broker.SchemaRegistryUrl,
                 HttpHandler = handler,
                 TokenProvider = _ => new(token),
             }

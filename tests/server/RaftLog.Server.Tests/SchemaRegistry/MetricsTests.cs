@@ -1,4 +1,4 @@
-using RaftLog.Server.Configuration;
+using RaftLog.Testing;
 
 namespace RaftLog.Server.Tests.SchemaRegistry;
 
@@ -7,17 +7,11 @@ public class MetricsTests
     [Fact]
     public async Task Requests_are_counted_by_route_and_the_leader_reports_the_contents()
     {
-        await using var broker = await BrokerServer.StartAsync(
-            new()
-            {
-                Node = { DataDir = NodeOptions.InMemoryDataDir },
-                Admin = { Port = 0 },
-                Listeners = [new() { Port = 0 }],
-                SchemaRegistry = { Port = 0, MemoryMax = 1 << 20 },
-            },
-            cancellationToken: Cancel
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new() { Alter = static options => options.SchemaRegistry.MemoryMax = 1 << 20 },
+            Cancel
         );
-        var api = new Rest(broker.SchemaRegistryUrl ?? "");
+        var api = new Rest(broker.SchemaRegistryUrl);
         await api.RegisterAsync("a", RecordOf(), "id 1 v1");
         await api.RegisterAsync("b", RecordOf(), "id 1 v1");
         await api.RegisterAsync("b", RecordOf("x"), "error 409");

@@ -1,5 +1,5 @@
 using RaftLog.Client;
-using RaftLog.Server.Configuration;
+using RaftLog.Testing;
 
 namespace RaftLog.Server.Tests.SchemaRegistry;
 
@@ -12,20 +12,11 @@ public class RecordSearchTests
     [InlineData("oldest", "1982-11-25")]
     public async Task A_search_pages_through_the_decoded_matches(string order, string search)
     {
-        await using var broker = await BrokerServer.StartAsync(
-            new()
-            {
-                Node = { DataDir = NodeOptions.InMemoryDataDir },
-                Admin = { Port = 0 },
-                SchemaRegistry = { Port = 0 },
-                Listeners = [new() { Port = 0 }],
-            },
-            cancellationToken: Cancel
-        );
+        await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Cancel);
         await using var client = new RaftLogClient(broker.BootstrapServers);
         await using var producer = client.CreateProducer<string, byte[]>();
         var admin = new Rest($"http://{broker.AdminEndpoint}");
-        await new Rest($"{broker.SchemaRegistryUrl}").RegisterAsync(
+        await new Rest(broker.SchemaRegistryUrl).RegisterAsync(
             "t-value",
             Quoted(
                 "{'type':'record','name':'R','fields':[{'name':'n','type':'int'},{'name':'day','type':{'type':'int','logicalType':'date'}}]}"

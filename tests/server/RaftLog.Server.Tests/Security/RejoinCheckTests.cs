@@ -2,7 +2,7 @@ using System.Net;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Tests.Integration;
 using RaftLog.Server.Tests.Security.Tls;
-using RaftLog.Storage.Disks;
+using RaftLog.Testing;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Security;
@@ -16,7 +16,7 @@ public sealed class RejoinCheckTests : IAsyncLifetime
     private readonly TlsFolder _folder = new();
     private readonly TestAuthority _authority = new("ours");
     private readonly HeldPort[] _ports = [HeldPort.ForListener(), HeldPort.ForListener()];
-    private BrokerServer[] _brokers = [];
+    private EmbeddedBroker[] _brokers = [];
 
     public async ValueTask InitializeAsync()
     {
@@ -27,7 +27,11 @@ public sealed class RejoinCheckTests : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         foreach (var broker in _brokers)
+        {
             await broker.CrashAsync();
+            await broker.DisposeAsync();
+        }
+
         Array.ForEach(_ports, static port => port.Dispose());
         _authority.Dispose();
         _folder.Dispose();
@@ -67,12 +71,13 @@ public sealed class RejoinCheckTests : IAsyncLifetime
 
     private Task CheckPassesAsync() =>
         BrokerCluster.EventuallyAsync(async () =>
-            (await HealthTests.GetAsync(_brokers[0], "/restartz")).Status == HttpStatusCode.OK
+            (await HealthTests.GetAsync(_brokers[0].RunningServer, "/restartz")).Status == HttpStatusCode.OK
         );
 
     private Task CheckFailsAsync(params string[] reasons) =>
         BrokerCluster.EventuallyAsync(async () =>
-            await HealthTests.GetAsync(_brokers[0], "/restartz") is (HttpStatusCode.ServiceUnavailable, var text)
+            await HealthTests.GetAsync(_brokers[0].RunningServer, "/restartz")
+                is (HttpStatusCode.ServiceUnavailable, var text)
             && reasons.All(reason => text.Contains(reason, StringComparison.Ordinal))
         );
 
@@ -83,31 +88,28 @@ public sealed class RejoinCheckTests : IAsyncLifetime
         return path;
     }
 
-    private Task<BrokerServer> StartAsync(int id) =>
-        BrokerServer.StartAsync(
-            new BrokerOptions
+    private Task<EmbeddedBroker> StartAsync(int id) =>
+        EmbeddedBroker.StartAsync(
+            new()
             {
-                Node = { Id = id, DataDir = "/data" },
-                Listeners = [new ListenerOptions { Address = "127.0.0.1", Port = 0 }],
-                Admin = { Address = "127.0.0.1", Port = 0 },
-                Cluster =
+                Alter = options =>
                 {
-                    SecretFile = WriteSecret(id, OldSecret),
-                    Listener =
+                    options.Node.Id = id;
+                    options.Cluster.SecretFile = WriteSecret(id, OldSecret);
+                    options.Cluster.Listener = new()
                     {
                         Address = "127.0.0.1",
                         Port = _ports[id - 1].EndPoint.Port,
                         Tls = _folder.Write($"broker-{id}", _authority),
-                    },
-                    Seeds =
+                    };
+                    options.Cluster.Seeds =
                     [
                         .. _ports.Select(
                             static (port, index) => new SeedOptions { Id = index + 1, Address = $"{port.EndPoint}" }
                         ),
-                    ],
+                    ];
                 },
             },
-            new BrokerDependencies { OpenDisk = static _ => new MemoryDisk() },
             TestContext.Current.CancellationToken
         );
 }

@@ -2,10 +2,9 @@ using Microsoft.Extensions.Time.Testing;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Configuration;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.Observability;
-using RaftLog.Storage.Disks;
+using RaftLog.Testing;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.CoordinatorRuntime.Groups;
@@ -20,18 +19,14 @@ public sealed class GroupEventLoggerTests : IDisposable
     [Fact]
     public async Task Group_events_are_logged_from_the_first_join_to_the_last_leave()
     {
-        var options = new BrokerOptions
-        {
-            Node = { DataDir = "/data" },
-            Listeners = [new ListenerOptions { Port = 0 }],
-            Admin = { Port = 0 },
-        };
-        var dependencies = new BrokerDependencies { OpenDisk = static _ => new MemoryDisk(), LoggerFactory = _log };
         await using (
-            var broker = await BrokerServer.StartAsync(options, dependencies, TestContext.Current.CancellationToken)
+            var broker = await EmbeddedBroker.StartAsync(
+                new() { LoggerFactory = _log },
+                TestContext.Current.CancellationToken
+            )
         )
         {
-            using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+            using var client = await RawClient.ConnectAsync(broker.KafkaEndpoint);
             await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(
                 new FindCoordinatorRequest { Key = "readers" },
                 3

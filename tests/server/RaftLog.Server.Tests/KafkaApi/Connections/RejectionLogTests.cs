@@ -2,6 +2,7 @@ using System.Text;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
+using RaftLog.Testing;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Connections;
@@ -63,7 +64,7 @@ public sealed class RejectionLogTests : IDisposable
         await using var broker = await StartAsync(static options =>
             (options.Network.RequestBytesMax, options.Network.RequestMemoryMax) = (1 << 30, 1 << 30)
         );
-        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoint);
 
         await client.SendRawAsync(Encoding.Latin1.GetBytes(start));
         await client.AssertClosedAsync();
@@ -100,7 +101,7 @@ public sealed class RejectionLogTests : IDisposable
         {
             for (var i = 0; i < 20; i++)
             {
-                using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+                using var client = await RawClient.ConnectAsync(broker.KafkaEndpoint);
                 client.ClientId = $"pool-{i}";
                 await client.SendAsync(new ApiVersionsRequest(), 0);
                 await client.ReadAsync<ApiVersionsResponse>();
@@ -121,7 +122,7 @@ public sealed class RejectionLogTests : IDisposable
         await using var broker = await StartAsync(static options => options.Network.ConnectionsMax = 1);
         using var first = await IntroducedAsync(broker);
 
-        await RawClient.AssertRefusedAsync(broker.KafkaEndpoints[0]);
+        await RawClient.AssertRefusedAsync(broker.KafkaEndpoint);
 
         AssertSaid(
             "Rejected a connection from 127.0.0.1:",
@@ -159,7 +160,7 @@ public sealed class RejectionLogTests : IDisposable
         while (clients.Count < 10)
             clients.Add(await IntroducedAsync(broker));
 
-        await RawClient.AssertRefusedAsync(broker.KafkaEndpoints[0]);
+        await RawClient.AssertRefusedAsync(broker.KafkaEndpoint);
 
         AssertSaid("Rejected a connection from 127.0.0.1:", " is 10).");
         clients.ForEach(static client => client.Dispose());
@@ -169,7 +170,7 @@ public sealed class RejectionLogTests : IDisposable
     public async Task A_client_that_triggers_topic_creation_is_logged_with_a_truncated_id()
     {
         await using var broker = await StartAsync();
-        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoint);
         client.ClientId = new string('c', 30_000);
 
         await client.CreateTopicAsync("orders");
@@ -179,9 +180,9 @@ public sealed class RejectionLogTests : IDisposable
 
     private static bool IsRefusal(string line) => line.Contains("an unknown API", StringComparison.Ordinal);
 
-    private static async Task<RawClient> IntroducedAsync(BrokerServer broker)
+    private static async Task<RawClient> IntroducedAsync(EmbeddedBroker broker)
     {
-        var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+        var client = await RawClient.ConnectAsync(broker.KafkaEndpoint);
         client.ClientId = "billing-7";
         await client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(
             new ApiVersionsRequest { ClientSoftwareName = "apache-kafka-java", ClientSoftwareVersion = "3.9.0" },
@@ -196,19 +197,6 @@ public sealed class RejectionLogTests : IDisposable
             string.Join('\n', _log.Lines)
         );
 
-    private Task<BrokerServer> StartAsync(Action<BrokerOptions>? alter = null)
-    {
-        var options = new BrokerOptions
-        {
-            Node = { DataDir = NodeOptions.InMemoryDataDir },
-            Listeners = [new ListenerOptions { Port = 0 }],
-            Admin = { Port = 0 },
-        };
-        alter?.Invoke(options);
-        return BrokerServer.StartAsync(
-            options,
-            new BrokerDependencies { LoggerFactory = _log },
-            TestContext.Current.CancellationToken
-        );
-    }
+    private Task<EmbeddedBroker> StartAsync(Action<BrokerOptions>? alter = null) =>
+        EmbeddedBroker.StartAsync(new() { LoggerFactory = _log, Alter = alter }, TestContext.Current.CancellationToken);
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using RaftLog.Server.Configuration;
+using RaftLog.Testing;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Security.Authorization;
@@ -14,20 +15,16 @@ public sealed class ObservedRegistryTests
     {
         using var log = new RecordedLog();
         var token = TestContext.Current.CancellationToken;
-        await using var broker = await BrokerServer.StartAsync(
-            new BrokerOptions
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new()
             {
-                Node = { DataDir = NodeOptions.InMemoryDataDir },
-                Listeners = [new() { Port = 0 }],
-                Admin = { Port = 0 },
-                SchemaRegistry = { Port = 0 },
-                Security = { Authorizer = AuthorizerKind.Observe },
+                LoggerFactory = log,
+                Alter = static options => options.Security.Authorizer = AuthorizerKind.Observe,
             },
-            new BrokerDependencies { LoggerFactory = log },
             token
         );
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        http.BaseAddress = new Uri(broker.SchemaRegistryUrl!); // The port is set.
+        http.BaseAddress = new Uri(broker.SchemaRegistryUrl);
         using var schema = new StringContent("""{"schema":"\"int\""}""", null, "application/json");
         using var registered = await http.PostAsync("subjects/money/versions", schema, token);
 

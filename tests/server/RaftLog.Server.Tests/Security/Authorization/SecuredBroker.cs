@@ -3,6 +3,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
+using RaftLog.Testing;
 using RaftLog.TestKit.Brokers;
 using RaftLog.TestKit.Processes;
 
@@ -38,34 +39,24 @@ internal abstract class SecuredBroker : IAsyncDisposable
     }
 
     /// <summary>RaftLog, in this process.</summary>
-    private sealed class InProcess(BrokerServer broker) : SecuredBroker
+    private sealed class InProcess(EmbeddedBroker broker) : SecuredBroker
     {
         internal static async Task<SecuredBroker> CreateAsync()
         {
-            var options = new BrokerOptions
-            {
-                Listeners =
-                [
-                    new ListenerOptions
-                    {
-                        Port = 0,
-                        Security = ListenerSecurity.SaslPlaintext,
-                        Sasl = new() { Mechanisms = [ListenerSaslMechanism.Plain] },
-                    },
-                ],
-                Security = new()
+            var broker = await EmbeddedBroker.StartAsync(
+                new()
                 {
-                    Authorizer = AuthorizerKind.Acl,
-                    Administrator = new() { Name = SuperUser, Password = Password },
+                    Alter = static options =>
+                    {
+                        options.Listeners[0].Security = ListenerSecurity.SaslPlaintext;
+                        options.Listeners[0].Sasl.Mechanisms = [ListenerSaslMechanism.Plain];
+                        options.Security.Authorizer = AuthorizerKind.Acl;
+                        options.Security.Administrator = new() { Name = SuperUser, Password = Password };
+                    },
                 },
-            };
-            options.Node.DataDir = NodeOptions.InMemoryDataDir;
-            options.Admin.Port = 0;
-            var broker = await BrokerServer.StartAsync(
-                options,
-                cancellationToken: TestContext.Current.CancellationToken
+                TestContext.Current.CancellationToken
             );
-            var guarded = new InProcess(broker) { Address = broker.KafkaEndpoints[0] };
+            var guarded = new InProcess(broker) { Address = broker.KafkaEndpoint };
             using var admin = await guarded.ConnectAsync();
             var users = new AlterUserScramCredentialsRequest
             {
