@@ -20,7 +20,9 @@ internal sealed class TestClusterMetadata : IClusterMetadata
     private readonly Action<MetadataImage, MetadataImage> _applied;
     private TaskCompletionSource? _held;
     private long _nextProducerId;
-    private long _reports;
+
+    internal TestClusterMetadata()
+        : this(Guid.NewGuid(), StaticConfigs.Empty, static (_, _) => { }) { }
 
     /// <param name="nodeUuid">The UUID of the broker's data directory.</param>
     /// <param name="configs">Its static configs.</param>
@@ -64,9 +66,9 @@ internal sealed class TestClusterMetadata : IClusterMetadata
 
     public bool IsController => Controller == SelfId;
 
-    public bool IsStale { get; set; }
+    public bool IsStale => false;
 
-    public RecentBrokers RecentBrokers { get; set; } = new(TimeProvider.System);
+    public RecentBrokers RecentBrokers { get; } = new(TimeProvider.System);
 
     /// <summary>Handles calls to a remote controller. When null, the calls are rejected.</summary>
     internal PeerCall? RemoteController { get; set; }
@@ -156,74 +158,20 @@ internal sealed class TestClusterMetadata : IClusterMetadata
 
     public Guid NewTopicId() => RandomSource.System.NewTopicId();
 
-    /// <summary>
-    /// Simulates a leader report. All assigned replicas are voters, and by default all are in the ISR.
-    /// </summary>
-    internal void Report(string topic, int partition, int leader, int epoch, int[]? inSync = null)
-    {
-        var known = Image.TopicsByName[topic];
-        var voters = known.Partitions[partition].Assignment;
-        ImmutableArray<NodeId> keepUp = inSync is null
-            ? [.. voters.Select(static v => v.Node)]
-            : [.. inSync.Select(static id => new NodeId(id))];
-        var row = new PartitionReportRow(
-            known.GroupOf(partition),
-            new Term(epoch),
-            keepUp,
-            voters,
-            [],
-            new LogIndex(1),
-            ++_reports
-        );
-        Assert.True(Decide(machine => machine.DecideReportPartitions(new NodeId(leader), [row])).Succeeded);
-    }
+    /// <inheritdoc cref="TestDecisions.Report"/>
+    internal void Report(string topic, int partition, int leader, int epoch, int[]? inSync = null) =>
+        Assert.True(Decide(TestDecisions.Report(topic, partition, leader, epoch, inSync)).Succeeded);
 
-    /// <summary>Registers another broker. A different disk number simulates a wiped data directory.</summary>
+    /// <inheritdoc cref="TestDecisions.Register"/>
     internal void Register(int id, string listener = Listener, string? rack = null, byte disk = 1) =>
-        Assert.True(
-            Decide(machine =>
-                machine.DecideRegisterBroker(
-                    new BrokerImage
-                    {
-                        Id = new NodeId(id),
-                        NodeUuid = new Guid(id, 0, 0, 0, 0, 0, 0, 0, 0, 0, disk),
-                        Endpoints = [new BrokerEndpoint(listener, $"broker{id}.test", 19090 + id, "PLAINTEXT")],
-                        Rack = rack,
-                        FormatLevelMin = ClusterFeatures.FormatLevelMin,
-                        FormatLevelMax = ClusterFeatures.FormatLevelMax,
-                    }
-                )
-            ).Succeeded
-        );
+        Assert.True(Decide(TestDecisions.Register(id, listener, rack, disk)).Succeeded);
 
     /// <summary>Fences a broker.</summary>
     internal void Fence(int id) => Decide(machine => machine.DecideFenceBroker(new NodeId(id), fenced: true));
 
-    internal void Unregister(int id) =>
-        Assert.True(Decide(machine => machine.DecideUnregisterBroker(new NodeId(id))).Succeeded);
-
-    /// <summary>Creates a topic on given brokers, one list per partition.</summary>
-    internal void CreateOn(string topic, params int[][] replicas)
-    {
-        ImmutableArray<ReplicaAssignment> assignments =
-        [
-            .. replicas.Select(static (brokers, index) => new ReplicaAssignment(index, [.. brokers])),
-        ];
-        var created = Decide(machine =>
-            machine.DecideCreateTopics(
-                [
-                    new NewTopic
-                    {
-                        Name = topic,
-                        Id = NewTopicId(),
-                        Assignments = assignments,
-                    },
-                ],
-                false
-            )
-        );
-        Assert.Equal(ErrorCode.None, created.Single().Error);
-    }
+    /// <inheritdoc cref="TestDecisions.CreateOn"/>
+    internal void CreateOn(string topic, params int[][] replicas) =>
+        Assert.Equal(ErrorCode.None, Decide(TestDecisions.CreateOn(topic, replicas)).Single().Error);
 
     internal void BeginBackup() =>
         Assert.True(Decide(static machine => BackupDecisions.Begin(machine.Image, "backup")));

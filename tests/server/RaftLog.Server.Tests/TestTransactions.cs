@@ -7,7 +7,7 @@ using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Tests;
 
-/// <summary>Transaction support for a standalone test broker, without metrics.</summary>
+/// <summary>Transaction support for tests of handlers, without metrics.</summary>
 internal static class TestTransactions
 {
     internal static TransactionService ServiceOf(CoordinatorServices services, GroupCoordinator groups)

@@ -14,6 +14,7 @@ using RaftLog.Server.Tests.Configuration;
 using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 using RaftLog.Server.Tests.Security.Authorization;
 using RaftLog.Server.Tests.Security.Tls;
+using RaftLog.Testing;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
@@ -40,7 +41,7 @@ public sealed class ApiAccessTests : IDisposable
     public async Task Cross_site_requests_get_nothing_from_an_open_endpoint()
     {
         await using var broker = await StartAsync(static _ => { });
-        using var api = new ApiClient(broker);
+        using var api = new ApiClient(broker.RunningServer);
         const string Topic = """{"name":"t"}""";
 
         (await api.SendAsync("topics", alter: static r => r.Headers.Host = "rebound.example:9644")).AssertProblem(
@@ -90,7 +91,7 @@ public sealed class ApiAccessTests : IDisposable
     public async Task Every_route_requires_authentication_when_a_listener_does()
     {
         await using var broker = await StartAsync(WithLogins);
-        using var api = new ApiClient(broker);
+        using var api = new ApiClient(broker.RunningServer);
 
         foreach (var route in ApiRoutes.All)
         {
@@ -111,7 +112,7 @@ public sealed class ApiAccessTests : IDisposable
     {
         const string Token = "0123456789abcdef";
         await using var broker = await StartAsync(options => options.Admin.TokenFile = Write("token", Token));
-        using var api = new ApiClient(broker);
+        using var api = new ApiClient(broker.RunningServer);
         (await api.SendAsync("topics")).AssertProblem(401, "Authentication required");
 
         api.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", Token);
@@ -156,7 +157,7 @@ public sealed class ApiAccessTests : IDisposable
         handler.SslOptions.RemoteCertificateValidationCallback = static (_, shown, _, _) =>
             shown?.Subject == "CN=broker";
         handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true);
-        using var api = new ApiClient(broker, handler);
+        using var api = new ApiClient(broker.RunningServer, handler);
 
         Assert.Equal(expected, (await api.SendAsync("topics")).Status);
     }
@@ -201,7 +202,6 @@ public sealed class ApiAccessTests : IDisposable
     {
         var configuration = Load.All($"admin: {{ {admin} }}", []);
         Assert.Empty(configuration.Lines());
-        await using var broker = await TestBroker.StartAsync();
         var gate = new ApiAccessControl(
             configuration.Options,
             new AdminAccess(null, null, TimeProvider.System, NullLogger.Instance)
@@ -218,10 +218,7 @@ public sealed class ApiAccessTests : IDisposable
         };
 
         var problem = await Record.ExceptionAsync(() =>
-            gate.AuthorizeAsync(
-                context,
-                new CallerFactory(broker.Handlers.Authorizer, broker.Handlers.Audit, broker.Handlers.Time)
-            )
+            gate.AuthorizeAsync(context, new CallerFactory(new AllowAll(), null, TimeProvider.System))
         );
 
         Assert.Equal(rejection, problem?.Message[..(rejection?.Length ?? 0)]);
@@ -253,15 +250,15 @@ public sealed class ApiAccessTests : IDisposable
             options.Groups["offsets.topic.num.partitions"] = "1";
             options.Groups["group.initial.rebalance.delay.ms"] = "0";
         });
-        using var kafka = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+        using var kafka = await RawClient.ConnectAsync(broker.KafkaEndpoint);
         await kafka.LogInAsync("admin", Password);
         await kafka.RoundTripAsync(
             ApiKey.AlterUserScramCredentials,
             new AlterUserScramCredentialsRequest { Upsertions = [AdminRequests.Upsertion("anna", 1, Password)] },
             0
         );
-        using var admin = new ApiClient(broker).As("admin", Password);
-        using var anna = new ApiClient(broker).As("anna", Password);
+        using var admin = new ApiClient(broker.RunningServer).As("admin", Password);
+        using var anna = new ApiClient(broker.RunningServer).As("anna", Password);
         await admin.CreateAsync("hers");
         await admin.CreateAsync("secret");
         var commit = new OffsetCommitRequest
@@ -430,21 +427,8 @@ public sealed class ApiAccessTests : IDisposable
         ];
     }
 
-    private Task<BrokerServer> StartAsync(Action<BrokerOptions> alter)
-    {
-        var options = new BrokerOptions
-        {
-            Node = { DataDir = NodeOptions.InMemoryDataDir },
-            Listeners = [new ListenerOptions { Port = 0 }],
-            Admin = { Port = 0 },
-        };
-        alter(options);
-        return BrokerServer.StartAsync(
-            options,
-            new BrokerDependencies { LoggerFactory = _log },
-            TestContext.Current.CancellationToken
-        );
-    }
+    private Task<EmbeddedBroker> StartAsync(Action<BrokerOptions> alter) =>
+        EmbeddedBroker.StartAsync(new() { LoggerFactory = _log, Alter = alter }, TestContext.Current.CancellationToken);
 
     private string Write(string name, string text)
     {

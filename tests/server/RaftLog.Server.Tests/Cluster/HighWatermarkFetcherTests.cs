@@ -10,11 +10,12 @@ public sealed class HighWatermarkFetcherTests
     public async Task A_leader_timeout_affects_only_the_partitions_of_that_leader()
     {
         await using var broker = await TestBroker.StartAsync();
+        var cluster = new TestClusterMetadata();
         foreach (var id in (int[])[2, 3])
-            broker.Cluster.Register(id);
-        broker.Cluster.CreateOn("t", [2], [3]);
+            cluster.Register(id);
+        cluster.CreateOn("t", [2], [3]);
         for (var partition = 0; partition < 2; partition++)
-            broker.Cluster.Report("t", partition, leader: partition + 2, epoch: 1);
+            cluster.Report("t", partition, leader: partition + 2, epoch: 1);
         using var timeout = new CancellationTokenSource();
         var calls = new FakePeerCalls(
             (to, _, _) =>
@@ -26,7 +27,7 @@ public sealed class HighWatermarkFetcherTests
             }
         );
 
-        var ends = await new HighWatermarkFetcher(broker.Cluster, broker, calls).FindAsync(
+        var ends = await new HighWatermarkFetcher(cluster, broker.Partitions, calls).FindAsync(
             [new("t", 0), new("t", 1)],
             timeout.Token
         );

@@ -11,14 +11,14 @@ public sealed class LeaderReportsTests
     /// looked already reported and was never sent, so clients saw the replica as out of sync.
     /// </summary>
     [Fact]
-    public async Task A_report_is_identified_by_its_number_and_not_by_its_content()
+    public void A_report_is_identified_by_its_number_and_not_by_its_content()
     {
-        await using var broker = await TestBroker.StartAsync();
+        var cluster = new TestClusterMetadata();
         foreach (var id in (int[])[2, 3, 4])
-            broker.Cluster.Register(id);
-        broker.Cluster.CreateOn("t", [2, 3, 4]);
-        broker.Cluster.Report("t", 0, leader: 3, epoch: 7);
-        var topic = broker.Cluster.Image.TopicsByName["t"];
+            cluster.Register(id);
+        cluster.CreateOn("t", [2, 3, 4]);
+        cluster.Report("t", 0, leader: 3, epoch: 7);
+        var topic = cluster.Image.TopicsByName["t"];
         var state = topic.Partitions[0].State;
         var first = new PartitionReport(
             topic.GroupOf(0),
@@ -31,9 +31,9 @@ public sealed class LeaderReportsTests
             state.ReportNumber
         );
 
-        Assert.True(LeaderReports.IsKnown(broker.Cluster.Image, first));
-        Assert.False(LeaderReports.IsKnown(broker.Cluster.Image, first with { Number = first.Number + 2 }));
-        Assert.False(LeaderReports.IsKnown(broker.Cluster.Image, first with { Term = new Term(8), Number = 1 }));
-        Assert.False(LeaderReports.IsKnown(broker.Cluster.Image, first with { Leader = new NodeId(2) }));
+        Assert.True(LeaderReports.IsKnown(cluster.Image, first));
+        Assert.False(LeaderReports.IsKnown(cluster.Image, first with { Number = first.Number + 2 }));
+        Assert.False(LeaderReports.IsKnown(cluster.Image, first with { Term = new Term(8), Number = 1 }));
+        Assert.False(LeaderReports.IsKnown(cluster.Image, first with { Leader = new NodeId(2) }));
     }
 }

@@ -10,15 +10,21 @@ namespace RaftLog.Server.Tests.Cluster;
 /// <summary>
 /// Transfer requests to local and remote leaders. The cluster tests cover transfers among real voters.
 /// </summary>
-public sealed class LeadershipTransfersTests
+public sealed class LeadershipTransfersTests(SharedBroker shared) : IClassFixture<SharedBroker>
 {
-    private static readonly PeerIdentity Peer = new(new NodeId(7), Guid.Empty, Guid.Empty, "cluster");
+    private readonly string _topic = shared.NewTopicName();
+
+    private readonly PeerIdentity Peer = new(new NodeId(7), Guid.Empty, Guid.Empty, "cluster");
 
     [Fact]
     public async Task A_partition_that_is_not_hosted_has_no_local_leader()
     {
-        await using var broker = await TestBroker.StartAsync();
-        var transfers = new LeadershipTransfers(new NodeId(1), broker, new NoPeerCalls(), TimeProvider.System);
+        var transfers = new LeadershipTransfers(
+            new NodeId(1),
+            shared.Broker.Partitions,
+            new NoPeerCalls(),
+            TimeProvider.System
+        );
 
         var outcome = await transfers.TransferAsync([Transfer(Guid.NewGuid(), from: 1, to: 2)], CancellationToken.None);
 
@@ -28,26 +34,38 @@ public sealed class LeadershipTransfersTests
     [Fact]
     public async Task A_leader_does_not_hand_over_to_a_broker_that_does_not_vote()
     {
-        await using var broker = await TestBroker.StartAsync();
-        broker.Cluster.CreateOn("t", [1]);
-        var group = broker.PartitionOf("t").Id;
-        var transfers = new LeadershipTransfers(new NodeId(1), broker, new NoPeerCalls(), TimeProvider.System);
+        var broker = shared.Broker;
+        await broker.CreateOnAsync(_topic, [1]);
+        var group = broker.PartitionOf(_topic).Id;
+        var transfers = new LeadershipTransfers(
+            new NodeId(1),
+            broker.Partitions,
+            new NoPeerCalls(),
+            TimeProvider.System
+        );
 
         var outcome = await transfers.TransferAsync(
-            [new LeadershipTransfer(group, new NodeId(1), broker.PartitionOf("t").Status.LeaderEpoch, new NodeId(2))],
+            [
+                new LeadershipTransfer(
+                    group,
+                    new NodeId(1),
+                    broker.PartitionOf(_topic).Status.LeaderEpoch,
+                    new NodeId(2)
+                ),
+            ],
             CancellationToken.None
         );
 
         Assert.Equal(ErrorCode.PreferredLeaderNotAvailable, outcome[group]);
-        Assert.True(broker.PartitionOf("t").Status.IsLeader);
+        Assert.True(broker.PartitionOf(_topic).Status.IsLeader);
     }
 
     [Fact]
     public async Task Each_leader_is_called_once_for_all_of_its_partitions()
     {
-        await using var broker = await TestBroker.StartAsync();
-        broker.Cluster.CreateOn("t", [1]);
-        var there = new LeadershipTransfers(new NodeId(1), broker, new NoPeerCalls(), TimeProvider.System);
+        var broker = shared.Broker;
+        await broker.CreateOnAsync(_topic, [1]);
+        var there = new LeadershipTransfers(new NodeId(1), broker.Partitions, new NoPeerCalls(), TimeProvider.System);
         var calls = new FakePeerCalls(
             (to, kind, request) =>
             {
@@ -55,8 +73,8 @@ public sealed class LeadershipTransfersTests
                 return there.HandleAsync(Peer, request, CancellationToken.None).AsTask();
             }
         );
-        var here = new LeadershipTransfers(new NodeId(2), broker, calls, TimeProvider.System);
-        var known = broker.PartitionOf("t").Id;
+        var here = new LeadershipTransfers(new NodeId(2), broker.Partitions, calls, TimeProvider.System);
+        var known = broker.PartitionOf(_topic).Id;
         var unknown = new RaftGroupId(Guid.NewGuid(), 3);
 
         var outcome = await here.TransferAsync(
@@ -74,14 +92,13 @@ public sealed class LeadershipTransfersTests
     [Fact]
     public async Task A_leader_that_cannot_be_reached_fails_its_partitions_and_no_others()
     {
-        await using var broker = await TestBroker.StartAsync();
         var calls = new FakePeerCalls(
             (to, _, _) =>
                 to.Value == 2
                     ? throw new PeerCallException("gone")
                     : Task.FromResult<ReadOnlyMemory<byte>>(new byte[] { 0, 0 })
         );
-        var transfers = new LeadershipTransfers(new NodeId(1), broker, calls, TimeProvider.System);
+        var transfers = new LeadershipTransfers(new NodeId(1), shared.Broker.Partitions, calls, TimeProvider.System);
         var (lost, moved) = (Transfer(Guid.NewGuid(), from: 2, to: 1), Transfer(Guid.NewGuid(), from: 3, to: 1));
 
         var outcome = await transfers.TransferAsync([lost, moved], CancellationToken.None);
@@ -96,8 +113,12 @@ public sealed class LeadershipTransfersTests
     [InlineData(33)]
     public async Task A_malformed_call_is_refused(int length)
     {
-        await using var broker = await TestBroker.StartAsync();
-        var transfers = new LeadershipTransfers(new NodeId(1), broker, new NoPeerCalls(), TimeProvider.System);
+        var transfers = new LeadershipTransfers(
+            new NodeId(1),
+            shared.Broker.Partitions,
+            new NoPeerCalls(),
+            TimeProvider.System
+        );
         var call = new byte[length];
         if (length >= 4)
             call[3] = 1;

@@ -13,14 +13,14 @@ public sealed class PartitionApplierTests
     [Fact]
     public async Task Possibly_stale_metadata_opens_no_partition_before_catching_up_with_the_controller()
     {
-        await using var cluster = await TestBroker.StartAsync();
+        var cluster = new TestClusterMetadata();
         await using var broker = await TestBroker.StartAsync();
-        cluster.Cluster.CreateOn("orders", [1]);
-        var image = cluster.Cluster.Image;
+        cluster.CreateOn("orders", [1]);
+        var image = cluster.Image;
         var self = image.TopicsByName["orders"].Partitions[0].Assignment[0];
         var applier = new PartitionApplier(
             broker.Host,
-            cluster.Cluster.Configs,
+            cluster.Configs,
             self,
             openThreads: 2,
             TimeProvider.System,

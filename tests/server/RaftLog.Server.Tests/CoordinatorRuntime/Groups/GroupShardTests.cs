@@ -1,12 +1,8 @@
-using System.Globalization;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication;
-using RaftLog.Replication.Settings;
-using RaftLog.Server.CoordinatorRuntime;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.TestKit.Brokers;
 
@@ -25,12 +21,12 @@ public sealed class GroupShardTests
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
         await CommitAsync(client, 7);
-        broker.Groups.Dispose();
-        broker.RefusesBlockingWork = true;
+        broker.Handlers.Groups.Dispose();
+        broker.Blocking.IsFull = true;
         using var next = Successor(broker);
 
         Assert.Equal(ErrorCode.CoordinatorLoadInProgress, (await AskAsync(next)).ErrorCode);
-        broker.RefusesBlockingWork = false;
+        broker.Blocking.IsFull = false;
         await Waiting.UntilAsync(async () => (await AskAsync(next)).ErrorCode == ErrorCode.None);
         Assert.Equal(7, PositionIn(await AskAsync(next)));
     }
@@ -42,7 +38,7 @@ public sealed class GroupShardTests
         using var client = await broker.ConnectAsync();
         for (var i = 1; i <= 50; i++)
             await CommitAsync(client, i);
-        broker.Groups.Dispose();
+        broker.Handlers.Groups.Dispose();
         var work = new HeldWork();
         using var next = Successor(broker, work);
 
@@ -60,12 +56,12 @@ public sealed class GroupShardTests
         for (var i = 1; i <= 5; i++)
             await CommitManyAsync(client, rows: 200, i, metadataLength: 4000);
         Assert.True(broker.PartitionOf(TopicNames.ConsumerOffsets).SizeInBytes > 3 << 20, "several pieces");
-        broker.Groups.Dispose();
+        broker.Handlers.Groups.Dispose();
         var work = new HeldWork();
         using var next = Successor(broker, work);
         Assert.Equal(ErrorCode.CoordinatorLoadInProgress, (await AskAsync(next)).ErrorCode);
 
-        broker.RefusesBlockingWork = true;
+        broker.Blocking.IsFull = true;
         work.Release();
 
         Assert.Equal(5, PositionIn(await AskAsync(next)));
@@ -79,7 +75,7 @@ public sealed class GroupShardTests
         string[] groups = [.. Enumerable.Range(0, 8).Select(static i => $"group-{i}")];
         foreach (var group in groups)
             await CommitAsync(client, 1, group);
-        broker.Groups.Dispose();
+        broker.Handlers.Groups.Dispose();
         var time = new FakeTimeProvider();
         using var next = Successor(broker, new HeldWork(), time);
 
@@ -98,15 +94,15 @@ public sealed class GroupShardTests
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
         await CommitAsync(client, 1);
-        var asked = Enumerable.Range(0, 20).Select(_ => AskAsync(broker.Groups)).ToList();
+        var asked = Enumerable.Range(0, 20).Select(_ => AskAsync(broker.Handlers.Groups)).ToList();
 
-        broker.Groups.Dispose();
+        broker.Handlers.Groups.Dispose();
 
         var responses = await Task.WhenAll(asked);
         Assert.All(responses, static response =>
             Assert.True(response.ErrorCode is ErrorCode.None or ErrorCode.NotCoordinator)
         );
-        Assert.Equal(ErrorCode.NotCoordinator, (await AskAsync(broker.Groups)).ErrorCode);
+        Assert.Equal(ErrorCode.NotCoordinator, (await AskAsync(broker.Handlers.Groups)).ErrorCode);
     }
 
     /// <summary>The first loaded chunk has a group whose tombstones are in the last chunk.</summary>
@@ -115,9 +111,13 @@ public sealed class GroupShardTests
     [InlineData(true)]
     public async Task A_load_overtaken_by_compaction_neither_loses_nor_resurrects_offsets(bool tombstonesGo)
     {
-        var compaction = new CompactionSettings { DeleteRetentionMs = tombstonesGo ? 0 : 86_400_000 };
         await using var broker = await StartAsync(
-            new PartitionSettings { SegmentBytes = 16 << 10, Compaction = compaction }
+            offsetsConfigs:
+            [
+                ("cleanup.policy", "compact"),
+                ("segment.bytes", "16384"),
+                ("delete.retention.ms", tombstonesGo ? "0" : "86400000"),
+            ]
         );
         broker.Host.Cleaner.Options = new CleanerOptions { IsPaused = true };
         var partition = broker.PartitionOf(TopicNames.ConsumerOffsets);
@@ -131,7 +131,7 @@ public sealed class GroupShardTests
         );
         var tombstonesEnd = partition.Status.HighWatermark;
         await CommitManyAsync(client, rows: 150, position: 2, metadataLength: 4000);
-        broker.Groups.Dispose();
+        broker.Handlers.Groups.Dispose();
         var work = new HeldWork();
         using var next = Successor(broker, work);
         Assert.Equal(ErrorCode.CoordinatorLoadInProgress, (await AskAsync(next)).ErrorCode);
@@ -160,7 +160,7 @@ public sealed class GroupShardTests
 
         await DeleteOrdersAsync(broker);
 
-        Assert.Empty((await AskAsync(broker.Groups)).Topics);
+        Assert.Empty((await AskAsync(broker.Handlers.Groups)).Topics);
     }
 
     [Fact]
@@ -169,15 +169,16 @@ public sealed class GroupShardTests
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
         await CommitAsync(client, 7);
-        broker.Groups.Dispose();
+        broker.Handlers.Groups.Dispose();
         await DeleteOrdersAsync(broker);
+        broker.Cluster.Unavailable = ErrorCode.NotController;
         using var next = Successor(broker);
         await Waiting.UntilAsync(async () => (await AskAsync(next)).ErrorCode == ErrorCode.None);
 
         // Without a controller, the topic could also be one that this broker does not know yet.
         Assert.Equal(7, PositionIn(await AskAsync(next)));
-        broker.Cluster.RemoteController = static (_, _, _) => ValueTask.FromResult(ReadOnlyMemory<byte>.Empty);
-        broker.Cluster.Register(2);
+        broker.Cluster.Unavailable = ErrorCode.None;
+        await broker.RegisterAsync(2);
 
         await Waiting.UntilAsync(async () => await AskAsync(next) is { ErrorCode: ErrorCode.None, Topics.Count: 0 });
     }
@@ -190,34 +191,29 @@ public sealed class GroupShardTests
 
     /// <summary>A new coordinator for the same partitions, as after a restart.</summary>
     private static GroupCoordinator Successor(TestBroker broker, HeldWork? work = null, TimeProvider? time = null) =>
-        new(
-            new CoordinatorServices
+        TestGroups.CoordinatorOf(
+            broker.Handlers with
             {
-                Cluster = broker.Cluster,
-                Partitions = broker,
-                Blocking = work is null ? broker : work.On(broker),
-                Payloads = broker.Payloads,
-                Deadlines = broker.Handlers.Deadlines,
+                Blocking = work is null ? broker.Blocking : work.On(broker.Blocking),
                 Time = time ?? TimeProvider.System,
-                Logger = NullLogger.Instance,
-            },
-            new TestGroupObserver()
+            }
         );
 
-    private static async Task<TestBroker> StartAsync(PartitionSettings? settings = null, int offsetsPartitions = 1)
+    private static async Task<TestBroker> StartAsync(
+        int offsetsPartitions = 1,
+        (string, string?)[]? offsetsConfigs = null
+    )
     {
         var broker = await TestBroker.StartAsync(
             new TestBrokerOptions
             {
-                Configs = new()
-                {
-                    ["offsets.topic.num.partitions"] = offsetsPartitions.ToString(CultureInfo.InvariantCulture),
-                },
-                Partitions = settings ?? new PartitionSettings(),
+                Alter = options => options.Groups["offsets.topic.num.partitions"] = $"{offsetsPartitions}",
             }
         );
-        broker.Cluster.CreateOn("orders", [1]);
+        await broker.CreateOnAsync("orders", [1]);
         using var client = await broker.ConnectAsync();
+        if (offsetsConfigs is not null)
+            await client.CreateTopicAsync(TopicNames.ConsumerOffsets, offsetsPartitions, offsetsConfigs);
         await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(
             new FindCoordinatorRequest { CoordinatorKeys = [Group] },
             4

@@ -12,12 +12,11 @@ public sealed class SharedTopicViewTests
     [Fact]
     public async Task An_ACL_change_alone_creates_a_new_view()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        var cluster = new TestClusterMetadata();
+        cluster.CreateOn("t", [1]);
         var views = new SharedTopicView();
-        var before = views.Of(broker.Cluster.Image);
-        Assert.Same(before, views.Of(broker.Cluster.Image));
+        var before = views.Of(cluster.Image);
+        Assert.Same(before, views.Of(cluster.Image));
 
         var rule = new StandardAcl(
             "User:anna",
@@ -28,11 +27,8 @@ public sealed class SharedTopicViewTests
             AclOperation.Read,
             AclPermission.Allow
         );
-        await broker.Cluster.DecideAsync(
-            machine => machine.DecideCreateAcls([rule]),
-            TestContext.Current.CancellationToken
-        );
+        await cluster.DecideAsync(machine => machine.DecideCreateAcls([rule]), TestContext.Current.CancellationToken);
 
-        Assert.NotSame(before, views.Of(broker.Cluster.Image));
+        Assert.NotSame(before, views.Of(cluster.Image));
     }
 }

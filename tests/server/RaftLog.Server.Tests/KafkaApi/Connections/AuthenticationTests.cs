@@ -3,6 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster.Limits;
+using RaftLog.Server.Configuration;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Security.Authentication;
 using RaftLog.Simulation.Wire;
@@ -13,8 +14,6 @@ namespace RaftLog.Server.Tests.KafkaApi.Connections;
 /// <summary>SASL over sockets: requests allowed before authentication, and how failed connections close.</summary>
 public sealed class AuthenticationTests
 {
-    private static readonly SaslListenerSettings Rules = new([SaslMechanisms.Plain, SaslMechanisms.ScramSha256]);
-
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
@@ -158,9 +157,7 @@ public sealed class AuthenticationTests
     public async Task Unauthenticated_connections_are_closed()
     {
         var time = new FakeTimeProvider();
-        await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Logins = Rules, ConnectionTime = time }
-        );
+        await using var broker = await StartAsync(time: time);
         using var outsider = await broker.ConnectAsync();
         using var user = await broker.ConnectAsync();
         await outsider.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
@@ -193,13 +190,7 @@ public sealed class AuthenticationTests
     [Fact]
     public async Task The_oldest_unauthenticated_connection_makes_room_for_a_new_one()
     {
-        await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions
-            {
-                Logins = Rules,
-                Connections = new() { UnauthenticatedConnectionsMax = 2 },
-            }
-        );
+        await using var broker = await StartAsync(static options => options.Network.UnauthenticatedConnectionsMax = 2);
         using var user = await broker.ConnectAsync();
         await user.LogInAsync("admin", "first-secret");
         using var oldest = await broker.ConnectAsync();
@@ -222,13 +213,7 @@ public sealed class AuthenticationTests
     [Fact]
     public async Task Some_clients_authenticate_however_many_connect_after_them()
     {
-        await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions
-            {
-                Logins = Rules,
-                Connections = new() { UnauthenticatedConnectionsMax = 2 },
-            }
-        );
+        await using var broker = await StartAsync(static options => options.Network.UnauthenticatedConnectionsMax = 2);
         var clients = new List<RawClient>();
         for (var i = 0; i < 10; i++)
         {
@@ -253,8 +238,8 @@ public sealed class AuthenticationTests
         await using var broker = await TestBroker.StartAsync(
             new TestBrokerOptions
             {
-                Logins = Rules,
-                Connections = new() { RequestMemoryBytesMax = 1000 },
+                Alter = RequireSasl,
+                Connections = static limits => limits with { RequestMemoryBytesMax = 1000 },
             }
         );
         using var client = await broker.ConnectAsync();
@@ -274,9 +259,7 @@ public sealed class AuthenticationTests
     [Fact]
     public async Task A_disconnect_cancels_a_delayed_authentication()
     {
-        await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Logins = Rules, ConnectionTime = new FakeTimeProvider() }
-        );
+        await using var broker = await StartAsync(time: new FakeTimeProvider());
         for (var i = 0; i < AuthenticationBackoff.FreeFailures; i++)
         {
             using var guessing = await broker.ConnectAsync();
@@ -303,9 +286,9 @@ public sealed class AuthenticationTests
     public async Task A_client_that_does_not_reauthenticate_is_disconnected_at_the_next_request()
     {
         var time = new FakeTimeProvider();
-        var rules = Rules with { SessionLifetime = TimeSpan.FromMinutes(1) };
-        await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Logins = rules, ConnectionTime = time }
+        await using var broker = await StartAsync(
+            static options => options.Listeners[0].Sasl.SessionLifetime = TimeSpan.FromMinutes(1),
+            time
         );
         using var client = await broker.ConnectAsync();
         using var renewed = await broker.ConnectAsync();
@@ -342,7 +325,15 @@ public sealed class AuthenticationTests
         );
     }
 
-    private static Task<TestBroker> StartAsync() => TestBroker.StartAsync(new TestBrokerOptions { Logins = Rules });
+    private static Task<TestBroker> StartAsync(Action<BrokerOptions>? alter = null, TimeProvider? time = null) =>
+        TestBroker.StartAsync(new TestBrokerOptions { Alter = RequireSasl + alter, RequestTime = time });
+
+    private static void RequireSasl(BrokerOptions options)
+    {
+        options.Listeners[0].Security = ListenerSecurity.SaslPlaintext;
+        options.Listeners[0].Sasl.Mechanisms = [ListenerSaslMechanism.Plain, ListenerSaslMechanism.ScramSha256];
+        options.Security.Administrator = new() { Name = "admin", Password = "first-secret" };
+    }
 
     private static Task<SaslHandshakeResponse> ChooseAsync(RawClient client, string mechanism, short version = 1) =>
         client.RoundTripAsync<SaslHandshakeRequest, SaslHandshakeResponse>(

@@ -2,7 +2,6 @@ using System.Buffers;
 using RaftLog.Net;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.KafkaApi.Handlers;
 using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests.KafkaApi.Connections;
@@ -57,15 +56,7 @@ public sealed class BorrowedResponseTests
 
     private static Task<TestBroker> StartAsync(BorrowedRecordsHandler lender) =>
         TestBroker.StartAsync(
-            new TestBrokerOptions
-            {
-                Apis = services =>
-                    [
-                        .. ServedApis
-                            .Build(services)
-                            .All.Select(api => api.Key == ApiKey.Fetch ? api with { Handler = lender } : api),
-                    ],
-            }
+            new TestBrokerOptions { HandlerOf = api => api.Key == ApiKey.Fetch ? lender : api.Handler }
         );
 
     /// <summary>

@@ -3,9 +3,9 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Security.Tls;
 using RaftLog.Server.Tests.Configuration;
 using RaftLog.Server.Tests.Security.Tls;
+using RaftLog.Testing;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Connections;
@@ -30,15 +30,12 @@ public sealed class ClientCertificateTests : IDisposable
     public async Task The_certificate_determines_the_principal(string? rules, string principal)
     {
         var authorizer = new RecordingAuthorizer();
-        using var tls = ListenerTls.Open(
-            Listener(TlsClientAuth.Require, rules),
-            0,
-            static (_, _) => { },
-            TimeProvider.System,
-            _log.CreateLogger("tls")
-        );
         await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Tls = tls, Authorizer = authorizer }
+            new TestBrokerOptions
+            {
+                Alter = options => options.Listeners = [Listener(TlsClientAuth.Require, rules)],
+                Authorizer = authorizer,
+            }
         );
 
         using var client = await RawClient.ConnectAsync(
@@ -71,7 +68,7 @@ public sealed class ClientCertificateTests : IDisposable
         await using (var broker = await StartAsync(listener))
         {
             using var client = await RawClient.ConnectAsync(
-                broker.KafkaEndpoints[0],
+                broker.KafkaEndpoint,
                 TlsHandshake.ClientPresenting(_authority.Issue("a", extension: names.Build()))
             );
             await AskAsync(client);
@@ -136,9 +133,9 @@ public sealed class ClientCertificateTests : IDisposable
         using var theirs = new TestAuthority("theirs");
         await using var broker = await StartAsync(Listener(TlsClientAuth.Request));
 
-        using var nobody = await RawClient.ConnectAsync(broker.KafkaEndpoints[0], Nobody());
+        using var nobody = await RawClient.ConnectAsync(broker.KafkaEndpoint, Nobody());
         using var billing = await RawClient.ConnectAsync(
-            broker.KafkaEndpoints[0],
+            broker.KafkaEndpoint,
             TlsHandshake.ClientPresenting(_authority.Issue("billing"))
         );
         await AskAsync(nobody);
@@ -159,7 +156,7 @@ public sealed class ClientCertificateTests : IDisposable
             return null;
         };
 
-        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0], options);
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoint, options);
 
         Assert.Equal(["CN=ours"], advertised);
     }
@@ -172,7 +169,7 @@ public sealed class ClientCertificateTests : IDisposable
         listener.Tls.MinVersion = TlsVersion.Tls13;
         await using var broker = await StartAsync(listener);
 
-        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0], Nobody());
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoint, Nobody());
 
         await AskAsync(client);
         await AssertRefusedAsync(broker, Nobody(), SslProtocols.Tls12);
@@ -232,7 +229,7 @@ public sealed class ClientCertificateTests : IDisposable
 
     /// <summary>With TLS 1.3, a client sees the rejection only when it reads.</summary>
     private static async Task AssertRefusedAsync(
-        BrokerServer broker,
+        EmbeddedBroker broker,
         SslClientAuthenticationOptions options,
         SslProtocols version
     )
@@ -240,7 +237,7 @@ public sealed class ClientCertificateTests : IDisposable
         options.EnabledSslProtocols = version;
         var rejection = await Record.ExceptionAsync(async () =>
         {
-            using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0], options);
+            using var client = await RawClient.ConnectAsync(broker.KafkaEndpoint, options);
             await AskAsync(client);
         });
         Assert.NotNull(rejection);
@@ -260,18 +257,9 @@ public sealed class ClientCertificateTests : IDisposable
         };
     }
 
-    private Task<BrokerServer> StartAsync(ListenerOptions listener)
-    {
-        var options = new BrokerOptions
-        {
-            Node = { DataDir = NodeOptions.InMemoryDataDir },
-            Listeners = [listener],
-            Admin = { Port = 0 },
-        };
-        return BrokerServer.StartAsync(
-            options,
-            new BrokerDependencies { LoggerFactory = _log },
+    private Task<EmbeddedBroker> StartAsync(ListenerOptions listener) =>
+        EmbeddedBroker.StartAsync(
+            new() { LoggerFactory = _log, Alter = options => options.Listeners = [listener] },
             TestContext.Current.CancellationToken
         );
-    }
 }

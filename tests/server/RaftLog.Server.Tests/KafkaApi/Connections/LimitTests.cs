@@ -1,11 +1,8 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.KafkaApi.Requests;
-using RaftLog.Server.Security.Tls;
 using RaftLog.Server.Tests.Security.Tls;
 using RaftLog.TestKit.Brokers;
 
@@ -17,7 +14,7 @@ public sealed class LimitTests
     public async Task One_connection_too_many_is_refused_and_a_closed_one_makes_room()
     {
         await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Connections = new ConnectionLimits { ConnectionsMax = 2 } }
+            new TestBrokerOptions { Alter = static options => options.Network.ConnectionsMax = 2 }
         );
         using var first = await broker.ConnectAsync();
         using var second = await broker.ConnectAsync();
@@ -36,8 +33,9 @@ public sealed class LimitTests
     [Fact]
     public async Task Connections_are_limited_per_address()
     {
-        var options = new ConnectionLimits { ConnectionsPerIpMax = 1 };
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Connections = options });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Alter = static options => options.Network.ConnectionsPerIpMax = 1 }
+        );
         using var first = await broker.ConnectAsync();
         await AskAsync(first);
 
@@ -126,18 +124,16 @@ public sealed class LimitTests
     {
         using var folder = new TlsFolder();
         using var authority = new TestAuthority("ours");
-        var listener = new ListenerOptions
-        {
-            Security = ListenerSecurity.Tls,
-            Tls = folder.WriteForClients("broker", authority),
-        };
-        using var tls = ListenerTls.Open(listener, 0, static (_, _) => { }, TimeProvider.System, NullLogger.Instance);
         var time = new FakeTimeProvider();
         var options = new TestBrokerOptions
         {
-            ConnectionTime = time,
-            Tls = tls,
-            Connections = new ConnectionLimits { ConnectionsMax = 1 },
+            RequestTime = time,
+            Alter = options =>
+            {
+                options.Listeners[0].Security = ListenerSecurity.Tls;
+                options.Listeners[0].Tls = folder.WriteForClients("broker", authority);
+                options.Network.ConnectionsMax = 1;
+            },
         };
         await using var broker = await TestBroker.StartAsync(options);
         using var client = await broker.ConnectAsync();
@@ -173,8 +169,9 @@ public sealed class LimitTests
     [Fact]
     public async Task Requests_over_the_memory_budget_wait_and_are_all_served()
     {
-        var options = new ConnectionLimits { RequestMemoryBytesMax = 200_000 };
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Connections = options });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Connections = static limits => limits with { RequestMemoryBytesMax = 200_000 } }
+        );
         using var setUp = await broker.ConnectAsync();
         await setUp.CreateTopicAsync("t");
         var clients = new List<RawClient>();
@@ -203,7 +200,7 @@ public sealed class LimitTests
     public async Task Small_requests_are_served_while_others_hold_all_request_memory()
     {
         await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Connections = new() { RequestMemoryBytesMax = 200_000 } }
+            new TestBrokerOptions { Connections = static limits => limits with { RequestMemoryBytesMax = 200_000 } }
         );
         broker.Connections.RequestMemory.Take(300_000);
         using var client = await broker.ConnectAsync();
@@ -256,7 +253,7 @@ public sealed class LimitTests
         await client.SendAsync(Batches.Fetch("t", 0, 0, maxWaitMs: 3_600_000), 11);
         await authorizer.WaitForAsync(ApiKey.Fetch);
 
-        var stopping = broker.StopListeningAsync();
+        var stopping = broker.Server.StopAsync(drain: TimeSpan.FromMinutes(2));
 
         Assert.Empty((await client.ReadAsync<FetchResponse>()).Only().Values());
         await client.AssertClosedAsync();
@@ -278,7 +275,7 @@ public sealed class LimitTests
     private static async Task<(TestBroker Broker, FakeTimeProvider Time)> StartWithFakeTimeAsync()
     {
         var time = new FakeTimeProvider();
-        return (await TestBroker.StartAsync(new TestBrokerOptions { ConnectionTime = time }), time);
+        return (await TestBroker.StartAsync(new TestBrokerOptions { RequestTime = time }), time);
     }
 
     private static async Task AskAsync(RawClient client) =>

@@ -6,6 +6,7 @@ using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security.Tls;
 using RaftLog.Server.Tests.Security.Tls;
+using RaftLog.Testing;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Connections;
@@ -53,20 +54,20 @@ public sealed class RevokedCertificateTests : IDisposable
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         using var department = new TestAuthority("department", _ours);
-        using var tls = ListenerTls.Open(
-            _files,
-            "listeners.0.tls",
-            static (_, _) => { },
-            time,
-            _log.CreateLogger("tls")
-        );
-        await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Tls = tls, ConnectionTime = time }
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new()
+            {
+                Tls = _files,
+                Clock = time,
+                // In memory, no fsync waits for the frozen clock or seems slow after a jump.
+                Alter = static options => options.Node.DataDir = NodeOptions.InMemoryDataDir,
+            },
+            TestContext.Current.CancellationToken
         );
         var stolen = _partner.Issue("billing");
-        using var thief = await RawClient.ConnectAsync(broker.EndPoint, TlsHandshake.ClientPresenting(stolen));
+        using var thief = await RawClient.ConnectAsync(broker.KafkaEndpoint, TlsHandshake.ClientPresenting(stolen));
         using var other = await RawClient.ConnectAsync(
-            broker.EndPoint,
+            broker.KafkaEndpoint,
             TlsHandshake.ClientPresenting(department.Issue("audit"), department.Pem)
         );
         await AskAsync(thief);
@@ -90,7 +91,10 @@ public sealed class RevokedCertificateTests : IDisposable
         Assert.NotNull(
             await Record.ExceptionAsync(async () =>
             {
-                using var again = await RawClient.ConnectAsync(broker.EndPoint, TlsHandshake.ClientPresenting(stolen));
+                using var again = await RawClient.ConnectAsync(
+                    broker.KafkaEndpoint,
+                    TlsHandshake.ClientPresenting(stolen)
+                );
                 await AskAsync(again);
             })
         );
@@ -99,30 +103,17 @@ public sealed class RevokedCertificateTests : IDisposable
     [Fact]
     public async Task Connections_to_the_admin_endpoint_end_too_and_the_log_names_the_client_of_a_listener()
     {
-        var options = new BrokerOptions
-        {
-            Node = { DataDir = NodeOptions.InMemoryDataDir },
-            Listeners =
-            [
-                new()
-                {
-                    Port = 0,
-                    Security = ListenerSecurity.Tls,
-                    Tls = _files,
-                },
-            ],
-            Admin = { Port = 0, Tls = _files },
-        };
-        await using var broker = await BrokerServer.StartAsync(
-            options,
-            new BrokerDependencies { LoggerFactory = _log },
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new()
+            {
+                LoggerFactory = _log,
+                Tls = _files,
+                Alter = options => options.Admin.Tls = _files,
+            },
             TestContext.Current.CancellationToken
         );
         var stolen = _ours.Issue("billing");
-        using var client = await RawClient.ConnectAsync(
-            broker.KafkaEndpoints[0],
-            TlsHandshake.ClientPresenting(stolen)
-        );
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoint, TlsHandshake.ClientPresenting(stolen));
         using var scraper = await RawClient.ConnectAsync(broker.AdminEndpoint, TlsHandshake.ClientPresenting(stolen));
         await AskAsync(client);
         await scraper.SendRawAsync("HEAD /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray());

@@ -10,6 +10,7 @@ using RaftLog.Server.Configuration;
 using RaftLog.Server.Security.Tls;
 using RaftLog.Server.Tests.Configuration;
 using RaftLog.Server.Tests.Security.Tls;
+using RaftLog.Testing;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Connections;
@@ -38,7 +39,7 @@ public sealed class TlsListenerTests : IDisposable
         TlsHandshake.SkipUnlessServed(version);
         await using var broker = await StartAsync(_folder.WriteForClients("broker", _authority));
 
-        using var client = await ConnectAsync(broker.KafkaEndpoints[0], "broker", version);
+        using var client = await ConnectAsync(broker.KafkaEndpoint, "broker", version);
         await AskAsync(client);
 
         Assert.Equal(version, client.Tls.SslProtocol);
@@ -49,7 +50,7 @@ public sealed class TlsListenerTests : IDisposable
     public async Task Old_tls_versions_are_rejected_and_logged()
     {
         await using var broker = await StartAsync(_folder.WriteForClients("broker", _authority));
-        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoint);
 
         // TLS 1.0, with one cipher suite and nothing else.
         byte[] hello = [3, 1, .. new byte[32], 0, 0, 2, 0, 0x2f, 1, 0];
@@ -73,7 +74,7 @@ public sealed class TlsListenerTests : IDisposable
     public async Task A_client_without_tls_is_detected_and_disconnected(string start, string said)
     {
         await using var broker = await StartAsync(_folder.WriteForClients("broker", _authority));
-        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoint);
 
         await client.SendRawAsync(Encoding.Latin1.GetBytes(start));
         await client.AssertClosedAsync();
@@ -86,6 +87,48 @@ public sealed class TlsListenerTests : IDisposable
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
         var files = _folder.WriteForClients("before", _authority);
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new()
+            {
+                Tls = files,
+                Clock = time,
+                // In memory, no fsync waits for the frozen clock or seems slow after a jump.
+                Alter = static options => options.Node.DataDir = NodeOptions.InMemoryDataDir,
+                LoggerFactory = _log,
+            },
+            TestContext.Current.CancellationToken
+        );
+        using var early = await ConnectAsync(broker.KafkaEndpoint, "before");
+        await AskAsync(early);
+
+        File.WriteAllText(files.Key!, "half a renewal");
+        for (var i = 0; i < 3; i++)
+            time.Advance(TimeSpan.FromSeconds(5));
+        using var meanwhile = await ConnectAsync(broker.KafkaEndpoint, "before");
+        var complaint = Assert.Single(_log.Lines, static line =>
+            line.Contains("Failed to reload", StringComparison.Ordinal)
+        );
+        var after = _folder.WriteForClients("after", _authority);
+        File.Copy(after.Certificate!, files.Certificate!, overwrite: true);
+        File.Copy(after.Key!, files.Key!, overwrite: true);
+        time.Advance(TimeSpan.FromSeconds(5));
+        using var late = await ConnectAsync(broker.KafkaEndpoint, "after");
+
+        foreach (var client in (RawClient[])[early, meanwhile, late])
+            await AskAsync(client);
+        Assert.StartsWith(
+            $"RaftLog.Server: Failed to reload the TLS certificates for clients; the previous certificates remain in use. listeners.0.tls.key: {files.Key} cannot be used: ",
+            complaint,
+            StringComparison.Ordinal
+        );
+        AssertLogged("for clients: new connections use CN=after");
+    }
+
+    [Fact]
+    public void The_expiry_of_each_loaded_certificate_is_reported_for_its_listener()
+    {
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        var files = _folder.WriteForClients("before", _authority);
         var expiries = new List<string>();
         using var tls = ListenerTls.Open(
             Listener(files),
@@ -94,29 +137,15 @@ public sealed class TlsListenerTests : IDisposable
             time,
             _log.CreateLogger("tls")
         );
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Tls = tls });
-        using var early = await ConnectAsync(broker.EndPoint, "before");
-        await AskAsync(early);
 
         File.WriteAllText(files.Key!, "half a renewal");
-        for (var i = 0; i < 3; i++)
-            time.Advance(TimeSpan.FromSeconds(5));
-        using var meanwhile = await ConnectAsync(broker.EndPoint, "before");
-        var complaint = Assert.Single(_log.Lines);
+        time.Advance(TimeSpan.FromSeconds(15));
+        Assert.Contains("listeners.3.tls.key", Assert.Single(_log.Lines), StringComparison.Ordinal);
         var after = _folder.WriteForClients("after", _authority);
         File.Copy(after.Certificate!, files.Certificate!, overwrite: true);
         File.Copy(after.Key!, files.Key!, overwrite: true);
         time.Advance(TimeSpan.FromSeconds(5));
-        using var late = await ConnectAsync(broker.EndPoint, "after");
 
-        foreach (var client in (RawClient[])[early, meanwhile, late])
-            await AskAsync(client);
-        Assert.StartsWith(
-            $"tls: Failed to reload the TLS certificates for clients; the previous certificates remain in use. listeners.3.tls.key: {files.Key} cannot be used: ",
-            complaint,
-            StringComparison.Ordinal
-        );
-        Assert.Contains("for clients: new connections use CN=after", _log.Lines.Last(), StringComparison.Ordinal);
         Assert.Equal(["listeners.3.tls", "listeners.3.tls"], expiries);
     }
 
@@ -165,7 +194,7 @@ public sealed class TlsListenerTests : IDisposable
 
         await using var broker = await StartAsync(files);
 
-        using var client = await ConnectAsync(broker.KafkaEndpoints[0], "broker");
+        using var client = await ConnectAsync(broker.KafkaEndpoint, "broker");
         await AskAsync(client);
     }
 
@@ -180,7 +209,7 @@ public sealed class TlsListenerTests : IDisposable
             new ListenerTlsOptions { Certificate = files.Certificate, Key = files.Key }
         );
 
-        using var client = await ConnectAsync(broker.KafkaEndpoints[0], "broker");
+        using var client = await ConnectAsync(broker.KafkaEndpoint, "broker");
         await AskAsync(client);
 
         AssertLogged(said);
@@ -307,18 +336,6 @@ public sealed class TlsListenerTests : IDisposable
 
     private void AssertLogged(string text) => Assert.True(_log.HasMessage(text), string.Join('\n', _log.Lines));
 
-    private Task<BrokerServer> StartAsync(ListenerTlsOptions files)
-    {
-        var options = new BrokerOptions
-        {
-            Node = { DataDir = NodeOptions.InMemoryDataDir },
-            Listeners = [Listener(files)],
-            Admin = { Port = 0 },
-        };
-        return BrokerServer.StartAsync(
-            options,
-            new BrokerDependencies { LoggerFactory = _log },
-            TestContext.Current.CancellationToken
-        );
-    }
+    private Task<EmbeddedBroker> StartAsync(ListenerTlsOptions files) =>
+        EmbeddedBroker.StartAsync(new() { LoggerFactory = _log, Tls = files }, TestContext.Current.CancellationToken);
 }

@@ -1,5 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
@@ -155,7 +156,7 @@ public sealed class AdminTests
             [ErrorCode.UnknownTopicOrPartition, ErrorCode.None, ErrorCode.None, ErrorCode.UnknownTopicId],
             response.Responses.Select(static row => row.ErrorCode)
         );
-        Assert.Empty(broker.All);
+        Assert.Empty(broker.Host.Partitions);
     }
 
     [Fact]
@@ -291,9 +292,12 @@ public sealed class AdminTests
     [Fact]
     public async Task The_cluster_its_disk_and_its_quorum_describe_themselves()
     {
-        await using var broker = await TestBroker.StartAsync();
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions { Alter = static options => options.Listeners[0].Advertised = "broker.test:19092" }
+        );
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t", partitions: 2);
+        await broker.Host.RunMaintenanceAsync(); // measures the free space
 
         var cluster = await client.RoundTripAsync<DescribeClusterRequest, DescribeClusterResponse>(
             new DescribeClusterRequest(),
@@ -325,11 +329,13 @@ public sealed class AdminTests
         Assert.Equal((1, "broker.test"), (Assert.Single(cluster.Brokers).BrokerId, cluster.Brokers[0].Host));
         Assert.Equal(ErrorCode.MismatchedEndpointType, controllers.ErrorCode);
         var directory = Assert.Single(logDirs.Results);
-        Assert.Equal(("/data/test", 1000L, 400L), (directory.LogDir, directory.TotalBytes, directory.UsableBytes));
+        Assert.Equal((NodeOptions.InMemoryDataDir, broker.Host.Space?.Total), (directory.LogDir, directory.TotalBytes));
+        Assert.InRange(directory.UsableBytes, 1, directory.TotalBytes - 1);
         Assert.Equal([0, 1], Assert.Single(directory.Topics).Partitions.Select(static row => row.PartitionIndex));
         var group = quorum.Topics[0].Partitions[0];
+        var status = broker.Handlers.Quorum.Status;
         Assert.Equal(
-            (1, 3, 8L, 9L),
+            (1, status.Term.Value, status.CommitIndex.Value + 1, status.LastIndex.Value + 1),
             (group.LeaderId, group.LeaderEpoch, group.HighWatermark, Assert.Single(group.CurrentVoters).LogEndOffset)
         );
     }

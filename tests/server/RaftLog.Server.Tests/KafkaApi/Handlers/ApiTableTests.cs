@@ -1,7 +1,6 @@
 using System.Text;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.KafkaApi.Handlers;
 using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
@@ -112,15 +111,7 @@ public sealed class ApiTableTests
     [Fact]
     public async Task A_handler_that_throws_still_responds_and_keeps_the_connection()
     {
-        var options = new TestBrokerOptions
-        {
-            Apis = static services =>
-                [
-                    .. ServedApis
-                        .Build(services)
-                        .All.Select(static api => api with { Handler = new Broken(api.Handler) }),
-                ],
-        };
+        var options = new TestBrokerOptions { HandlerOf = static api => new Broken(api.Handler) };
         await using var broker = await TestBroker.StartAsync(options);
         foreach (var api in broker.Connections.Apis.All)
         {

@@ -201,8 +201,8 @@ public sealed class ConsumerGroupTests
         var broker = await TestBroker.StartAsync(
             new TestBrokerOptions
             {
-                Authorizer = authorizer ?? new AllowAll(),
-                Configs = new() { ["offsets.topic.num.partitions"] = "4" },
+                Authorizer = authorizer,
+                Alter = static options => options.Groups["offsets.topic.num.partitions"] = "4",
             }
         );
         using var client = await broker.ConnectAsync();

@@ -8,20 +8,21 @@ using RaftLog.TestKit.Brokers;
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
 /// <summary>Incremental fetch sessions (KIP-227).</summary>
-public sealed class FetchSessionTests
+public sealed class FetchSessionTests(SharedBroker shared) : IClassFixture<SharedBroker>
 {
+    private readonly string _topic = shared.NewTopicName();
+
     [Fact]
     public async Task An_incremental_fetch_mentions_only_partitions_with_news()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", partitions: 3);
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic, partitions: 3);
         var opened = await FetchAsync(client, Request(0, 0, 0, 1, 2));
         Assert.NotEqual(0, opened.SessionId);
         Assert.Equal(3, Partitions(opened).Count);
 
         var nothingNew = await FetchAsync(client, Request(opened.SessionId, 1));
-        await client.ProduceAsync("t", Batches.Of("x"), partition: 1);
+        await client.ProduceAsync(_topic, Batches.Of("x"), partition: 1);
         var news = await FetchAsync(client, Request(opened.SessionId, 2));
 
         Assert.Empty(Partitions(nothingNew));
@@ -32,15 +33,14 @@ public sealed class FetchSessionTests
     [Fact]
     public async Task Partitions_are_changed_and_forgotten_by_name()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", partitions: 3);
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic, partitions: 3);
         for (var i = 0; i < 3; i++)
-            await client.ProduceAsync("t", Batches.Of($"{i}"), partition: i);
+            await client.ProduceAsync(_topic, Batches.Of($"{i}"), partition: i);
         var opened = await FetchAsync(client, Request(0, 0, 0, 1));
 
         var change = Request(opened.SessionId, 1, 2);
-        change.ForgottenTopicsData.Add(new FetchRequest.ForgottenTopic { Topic = "t", Partitions = [0] });
+        change.ForgottenTopicsData.Add(new FetchRequest.ForgottenTopic { Topic = _topic, Partitions = [0] });
         var changed = await FetchAsync(client, change);
 
         Assert.Equal([1, 2], Partitions(changed).Select(static row => row.PartitionIndex).Order());
@@ -49,9 +49,8 @@ public sealed class FetchSessionTests
     [Fact]
     public async Task Unknown_sessions_wrong_epochs_and_mixed_names_are_distinguished()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
         var opened = await FetchAsync(client, Request(0, 0, 0));
 
         Assert.Equal(
@@ -73,10 +72,13 @@ public sealed class FetchSessionTests
     public async Task A_full_cache_serves_newcomers_without_a_session()
     {
         await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Fetch = new FetchOptions { SessionsMax = 1 } }
+            new TestBrokerOptions
+            {
+                Handlers = static services => services with { Fetch = services.Fetch with { SessionsMax = 1 } },
+            }
         );
         using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        await client.CreateTopicAsync(_topic);
         var first = await FetchAsync(client, Request(0, 0, 0));
 
         var second = await FetchAsync(client, Request(0, 0, 0));
@@ -93,9 +95,8 @@ public sealed class FetchSessionTests
     [Fact]
     public async Task A_partition_with_an_error_is_mentioned_every_time()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
         var opened = await FetchAsync(client, Request(0, 0, 9));
 
         for (var epoch = 1; epoch < 3; epoch++)
@@ -108,11 +109,10 @@ public sealed class FetchSessionTests
     [Fact]
     public async Task A_bound_on_bytes_starves_no_partition_of_a_session()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", partitions: 3);
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic, partitions: 3);
         for (var i = 0; i < 3; i++)
-            await client.ProduceAsync("t", Batches.Of(new string('x', 500)), partition: i);
+            await client.ProduceAsync(_topic, Batches.Of(new string('x', 500)), partition: i);
         var open = Request(0, 0, 0, 1, 2);
         open.MaxBytes = 1;
         var seen = new HashSet<int>();
@@ -133,11 +133,10 @@ public sealed class FetchSessionTests
     [Fact]
     public async Task A_batch_above_the_limit_between_two_busy_partitions_comes_with_the_second_response()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", partitions: 3);
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic, partitions: 3);
         for (var i = 0; i < 3; i++)
-            await client.ProduceAsync("t", Batches.Of(new string('x', i == 1 ? 5000 : 10)), partition: i);
+            await client.ProduceAsync(_topic, Batches.Of(new string('x', i == 1 ? 5000 : 10)), partition: i);
         var open = Request(0, 0, 0, 1, 2);
         open.MaxBytes = 1000;
         var first = await FetchAsync(client, open);
@@ -200,8 +199,8 @@ public sealed class FetchSessionTests
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Authorizer = authorizer });
         using var client = await broker.ConnectAsync();
         using var other = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
-        await client.ProduceAsync("t", Batches.Of("x"));
+        await client.CreateTopicAsync(_topic);
+        await client.ProduceAsync(_topic, Batches.Of("x"));
         var atEnd = Request(0, 0, 0);
         atEnd.Topics[0].Partitions[0].FetchOffset = 1;
         var opened = await FetchAsync(client, atEnd);
@@ -218,17 +217,16 @@ public sealed class FetchSessionTests
     [Fact]
     public async Task A_long_poll_collects_records_of_partitions_that_were_idle()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        using var producer = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", partitions: 3);
+        using var client = await shared.Broker.ConnectAsync();
+        using var producer = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic, partitions: 3);
         var batch = Batches.Of("x");
         var poll = Request((await FetchAsync(client, Request(0, 0, 0, 1, 2))).SessionId, 1);
         (poll.MaxWaitMs, poll.MinBytes) = (3_600_000, 3 * batch.Length);
 
         await client.SendAsync(poll, 11);
         for (var i = 0; i < 3; i++)
-            await producer.ProduceAsync("t", batch, partition: i % 2);
+            await producer.ProduceAsync(_topic, batch, partition: i % 2);
 
         Assert.Equal(
             ["x", "x", "x"],
@@ -236,7 +234,7 @@ public sealed class FetchSessionTests
         );
     }
 
-    private static FetchRequest Request(int sessionId, int epoch, params int[] partitions) =>
+    private FetchRequest Request(int sessionId, int epoch, params int[] partitions) =>
         new()
         {
             MaxWaitMs = 0,
@@ -245,7 +243,7 @@ public sealed class FetchSessionTests
             ReplicaId = -1,
             SessionId = sessionId,
             SessionEpoch = epoch,
-            Topics = [.. partitions.Select(static partition => Batches.Topic("t", partition, 0))],
+            Topics = [.. partitions.Select(partition => Batches.Topic(_topic, partition, 0))],
         };
 
     private static List<FetchResponse.PartitionData> Partitions(FetchResponse response) =>

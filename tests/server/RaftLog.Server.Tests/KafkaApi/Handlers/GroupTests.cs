@@ -454,11 +454,12 @@ public sealed class GroupTests
         TestBroker.StartAsync(
             new TestBrokerOptions
             {
-                Authorizer = authorizer ?? new AllowAll(),
-                Configs = new()
+                Authorizer = authorizer,
+                Alter = options =>
                 {
-                    ["group.initial.rebalance.delay.ms"] = $"{delayMs}",
-                    ["offsets.topic.num.partitions"] = "4",
+                    options.Listeners[0].Advertised = "broker.test:19092";
+                    options.Groups["group.initial.rebalance.delay.ms"] = $"{delayMs}";
+                    options.Groups["offsets.topic.num.partitions"] = "4";
                 },
             }
         );

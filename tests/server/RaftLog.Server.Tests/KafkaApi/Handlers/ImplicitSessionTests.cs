@@ -8,9 +8,11 @@ using RaftLog.TestKit.Brokers;
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
 /// <summary>Repeated full fetches on one connection. The client must not notice the broker's session.</summary>
-public sealed class ImplicitSessionTests
+public sealed class ImplicitSessionTests(SharedBroker shared) : IClassFixture<SharedBroker>
 {
     private const int Partitions = 6;
+
+    private readonly string _topic = shared.NewTopicName();
 
     [Fact]
     public async Task Idle_partitions_are_listed_in_request_order_without_being_looked_up_again()
@@ -31,15 +33,14 @@ public sealed class ImplicitSessionTests
     [Fact]
     public async Task A_long_poll_wakes_for_an_idle_partition_and_not_for_one_that_it_left_out()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await ConnectIdleAsync(broker);
-        using var producer = await broker.ConnectAsync();
+        using var client = await ConnectIdleAsync(shared.Broker);
+        using var producer = await shared.Broker.ConnectAsync();
         var poll = AtEnd(0, 1, 2, 3, 4);
         poll.MaxWaitMs = 3_600_000;
 
         await client.SendAsync(poll, 11);
-        await producer.ProduceAsync("t", Batches.Of("left out"), partition: 5);
-        await producer.ProduceAsync("t", Batches.Of("wanted"), partition: 2);
+        await producer.ProduceAsync(_topic, Batches.Of("left out"), partition: 5);
+        await producer.ProduceAsync(_topic, Batches.Of("wanted"), partition: 2);
 
         Assert.Equal(["wanted"], Values(await client.ReadAsync<FetchResponse>()));
         Assert.Equal(["wanted", "left out"], await FetchAsync(client, AtEnd(0, 1, 2, 3, 4, 5)));
@@ -48,8 +49,7 @@ public sealed class ImplicitSessionTests
     [Fact]
     public async Task A_seek_on_an_idle_partition_returns_its_records()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await ConnectIdleAsync(broker);
+        using var client = await ConnectIdleAsync(shared.Broker);
         var seek = AtEnd(0, 1, 2, 3, 4, 5);
         seek.Topics[4].Partitions[0].FetchOffset = 0;
 
@@ -59,10 +59,9 @@ public sealed class ImplicitSessionTests
     [Fact]
     public async Task The_first_partition_of_the_request_gets_the_batch_above_the_limit()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await ConnectIdleAsync(broker);
+        using var client = await ConnectIdleAsync(shared.Broker);
         foreach (var partition in (int[])[1, 4])
-            await client.ProduceAsync("t", Batches.Of($"second of {partition}"), partition: partition);
+            await client.ProduceAsync(_topic, Batches.Of($"second of {partition}"), partition: partition);
 
         foreach (var first in (int[])[4, 4, 1, 1])
         {
@@ -75,8 +74,7 @@ public sealed class ImplicitSessionTests
     [Fact]
     public async Task A_partition_that_is_named_twice_is_served_twice()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await ConnectIdleAsync(broker);
+        using var client = await ConnectIdleAsync(shared.Broker);
         var twice = AtEnd(0, 1, 2, 3, 1);
         twice.Topics[1].Partitions[0].FetchOffset = 0;
 
@@ -89,16 +87,15 @@ public sealed class ImplicitSessionTests
     [Fact]
     public async Task Pipelined_fetches_keep_their_own_offsets()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await ConnectIdleAsync(broker);
-        using var producer = await broker.ConnectAsync();
+        using var client = await ConnectIdleAsync(shared.Broker);
+        using var producer = await shared.Broker.ConnectAsync();
         var (poll, seek) = (AtEnd(0, 1, 2, 3), AtEnd(0, 1, 2, 3));
         poll.MaxWaitMs = 3_600_000;
         seek.Topics[0].Partitions[0].FetchOffset = 0;
 
         await client.SendAsync(poll, 11);
         await client.SendAsync(seek, 11);
-        await producer.ProduceAsync("t", Batches.Of("new"), partition: 3);
+        await producer.ProduceAsync(_topic, Batches.Of("new"), partition: 3);
 
         Assert.Equal(["new"], Values(await client.ReadAsync<FetchResponse>()));
         Assert.Contains("first of 0", Values(await client.ReadAsync<FetchResponse>()));
@@ -107,11 +104,10 @@ public sealed class ImplicitSessionTests
     [Fact]
     public async Task Idle_partitions_of_a_deleted_topic_get_errors()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await ConnectIdleAsync(broker);
+        using var client = await ConnectIdleAsync(shared.Broker);
 
         await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
-            new DeleteTopicsRequest { TopicNames = ["t"], TimeoutMs = 30_000 },
+            new DeleteTopicsRequest { TopicNames = [_topic], TimeoutMs = 30_000 },
             4
         );
 
@@ -136,22 +132,22 @@ public sealed class ImplicitSessionTests
     }
 
     /// <summary>Connects a client that has fetched at the end of all partitions. Each has one record.</summary>
-    private static async Task<RawClient> ConnectIdleAsync(TestBroker broker)
+    private async Task<RawClient> ConnectIdleAsync(TestBroker broker)
     {
         var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", Partitions);
+        await client.CreateTopicAsync(_topic, Partitions);
         for (var i = 0; i < Partitions; i++)
-            await client.ProduceAsync("t", Batches.Of($"first of {i}"), partition: i);
+            await client.ProduceAsync(_topic, Batches.Of($"first of {i}"), partition: i);
         Assert.Empty(await FetchAsync(client, AtEnd(0, 1, 2, 3, 4, 5)));
         return client;
     }
 
-    private static FetchRequest AtEnd(params int[] partitions) =>
+    private FetchRequest AtEnd(params int[] partitions) =>
         new()
         {
             MinBytes = 1,
             MaxBytes = 1 << 20,
-            Topics = [.. partitions.Select(static partition => Batches.Topic("t", partition, offset: 1))],
+            Topics = [.. partitions.Select(partition => Batches.Topic(_topic, partition, offset: 1))],
         };
 
     private static List<FetchResponse.PartitionData> Rows(FetchResponse response) =>

@@ -12,9 +12,9 @@ public sealed class LeadershipTests
     public async Task A_reported_leader_is_returned_with_its_epoch_and_the_ISR_holds_the_live_replicas()
     {
         await using var broker = await StartAsync();
-        broker.Cluster.CreateOn("t", [2, 3, 4]);
-        broker.Cluster.Report("t", 0, leader: 3, epoch: 7, inSync: [2, 3, 4]);
-        broker.Cluster.Fence(4);
+        await broker.CreateOnAsync("t", [2, 3, 4]);
+        await broker.ReportAsync("t", 0, leader: 3, epoch: 7, inSync: [2, 3, 4]);
+        await broker.FenceAsync(4);
 
         var response = await MetadataAsync(broker, 13);
         var row = Assert.Single(Assert.Single(response.Topics).Partitions);
@@ -30,9 +30,9 @@ public sealed class LeadershipTests
     public async Task An_unadvertised_leader_counts_as_no_leader_and_its_epoch_stays_known()
     {
         await using var broker = await StartAsync();
-        broker.Cluster.CreateOn("t", [2, 3]);
-        broker.Cluster.Report("t", 0, leader: 2, epoch: 7);
-        broker.Cluster.Fence(2);
+        await broker.CreateOnAsync("t", [2, 3]);
+        await broker.ReportAsync("t", 0, leader: 2, epoch: 7);
+        await broker.FenceAsync(2);
 
         var row = await PartitionAsync(broker, 13);
 
@@ -44,7 +44,7 @@ public sealed class LeadershipTests
     public async Task Before_anybody_has_led_no_epoch_is_invented()
     {
         await using var broker = await StartAsync();
-        broker.Cluster.CreateOn("t", [2, 3]);
+        await broker.CreateOnAsync("t", [2, 3]);
 
         var row = await PartitionAsync(broker, 13);
 
@@ -58,9 +58,9 @@ public sealed class LeadershipTests
     public async Task A_leader_without_the_clients_listener_cannot_be_named(short version, ErrorCode error)
     {
         await using var broker = await StartAsync();
-        broker.Cluster.Register(5, listener: "elsewhere");
-        broker.Cluster.CreateOn("t", [5]);
-        broker.Cluster.Report("t", 0, leader: 5, epoch: 2);
+        await broker.RegisterAsync(5, listener: "elsewhere");
+        await broker.CreateOnAsync("t", [5]);
+        await broker.ReportAsync("t", 0, leader: 5, epoch: 2);
 
         var row = await PartitionAsync(broker, version);
 
@@ -71,11 +71,11 @@ public sealed class LeadershipTests
     public async Task The_oldest_version_lists_only_reachable_replicas_and_returns_an_error()
     {
         await using var broker = await StartAsync();
-        broker.Cluster.CreateOn("t", [2, 3]);
-        broker.Cluster.Report("t", 0, leader: 2, epoch: 2);
+        await broker.CreateOnAsync("t", [2, 3]);
+        await broker.ReportAsync("t", 0, leader: 2, epoch: 2);
 
         Assert.Equal(ErrorCode.None, (await PartitionAsync(broker, 0)).ErrorCode);
-        broker.Cluster.Fence(3);
+        await broker.FenceAsync(3);
         var row = await PartitionAsync(broker, 0);
 
         Assert.Equal((ErrorCode.ReplicaNotAvailable, 2), (row.ErrorCode, row.LeaderId));
@@ -86,10 +86,10 @@ public sealed class LeadershipTests
     public async Task A_leader_deposed_without_knowing_it_names_its_successor()
     {
         await using var broker = await StartAsync();
-        broker.Cluster.CreateOn("t", [1]);
+        await broker.CreateOnAsync("t", [1]);
         Assert.True(broker.PartitionOf("t").Status.IsLeader);
 
-        broker.Cluster.Report("t", 0, leader: 2, epoch: broker.PartitionOf("t").Status.LeaderEpoch.Value + 3);
+        await broker.ReportAsync("t", 0, leader: 2, epoch: broker.PartitionOf("t").Status.LeaderEpoch.Value + 3);
 
         Assert.Equal(
             (2, broker.PartitionOf("t").Status.LeaderEpoch.Value + 3),
@@ -101,7 +101,7 @@ public sealed class LeadershipTests
     public async Task A_local_leader_is_named_before_the_controller_knows()
     {
         await using var broker = await StartAsync();
-        broker.Cluster.CreateOn("t", [1]);
+        await broker.CreateOnAsync("t", [1]);
 
         Assert.Equal((1, broker.PartitionOf("t").Status.LeaderEpoch.Value), LeaderOf(await PartitionAsync(broker, 13)));
     }
@@ -111,11 +111,11 @@ public sealed class LeadershipTests
     {
         await using var broker = await StartAsync();
         // The second voter is unreachable, so the local replica is not leader, and has campaigned in newer epochs.
-        broker.Cluster.CreateOn("t", [1, 2]);
-        broker.Cluster.Report("t", 0, leader: 1, epoch: 4);
+        await broker.CreateOnAsync("t", [1, 2]);
+        await broker.ReportAsync("t", 0, leader: 1, epoch: 4);
 
         Assert.Equal((1, 4), LeaderOf(await PartitionAsync(broker, 13)));
-        broker.Cluster.Report("t", 0, leader: 2, epoch: 6);
+        await broker.ReportAsync("t", 0, leader: 2, epoch: 6);
         Assert.Equal((2, 6), LeaderOf(await PartitionAsync(broker, 13)));
     }
 
@@ -123,7 +123,7 @@ public sealed class LeadershipTests
     public async Task A_response_that_waited_behind_others_names_the_leaders_of_the_moment_it_leaves()
     {
         await using var broker = await StartAsync();
-        broker.Cluster.CreateOn("t", [2, 3]);
+        await broker.CreateOnAsync("t", [2, 3]);
         using var client = await broker.ConnectAsync();
         using var other = await broker.ConnectAsync();
         broker.Cluster.HoldDecisions();
@@ -152,7 +152,7 @@ public sealed class LeadershipTests
 
         // After a round trip on another connection, the requests above have been processed.
         await other.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
-        broker.Cluster.Report("t", 0, leader: 3, epoch: 2);
+        await broker.ReportAsync("t", 0, leader: 3, epoch: 2);
         broker.Cluster.ReleaseDecisions();
 
         Assert.Equal(ErrorCode.None, Assert.Single((await client.ReadAsync<MetadataResponse>()).Topics).ErrorCode);
@@ -174,8 +174,8 @@ public sealed class LeadershipTests
     public async Task All_replicas_are_listed_during_a_reassignment()
     {
         await using var broker = await StartAsync();
-        broker.Cluster.CreateOn("t", [2, 3]);
-        broker.Cluster.Report("t", 0, leader: 2, epoch: 1);
+        await broker.CreateOnAsync("t", [2, 3]);
+        await broker.ReportAsync("t", 0, leader: 2, epoch: 1);
         await broker.Cluster.DecideAsync(
             static machine => machine.DecideReassign([new("t", 0, [4, 3])], false),
             CancellationToken.None
@@ -190,8 +190,8 @@ public sealed class LeadershipTests
     public async Task A_producer_at_the_wrong_broker_is_redirected_to_the_leader(short version, bool isTold)
     {
         await using var broker = await StartAsync();
-        broker.Cluster.CreateOn("t", [2, 3]);
-        broker.Cluster.Report("t", 0, leader: 3, epoch: 9);
+        await broker.CreateOnAsync("t", [2, 3]);
+        await broker.ReportAsync("t", 0, leader: 3, epoch: 9);
         using var client = await broker.ConnectAsync();
 
         var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(
@@ -214,8 +214,8 @@ public sealed class LeadershipTests
     public async Task A_consumer_at_the_wrong_broker_is_redirected_to_the_leader(short version, bool isTold)
     {
         await using var broker = await StartAsync();
-        broker.Cluster.CreateOn("t", [2, 3]);
-        broker.Cluster.Report("t", 0, leader: 3, epoch: 9);
+        await broker.CreateOnAsync("t", [2, 3]);
+        await broker.ReportAsync("t", 0, leader: 3, epoch: 9);
         using var client = await broker.ConnectAsync();
         var request = Batches.Fetch("t", 0, 0);
         request.Topics[0].TopicId = broker.Cluster.Image.TopicsByName["t"].Id;
@@ -235,8 +235,8 @@ public sealed class LeadershipTests
     public async Task A_broker_wrongly_listed_as_leader_does_not_redirect_clients_to_itself()
     {
         await using var broker = await StartAsync();
-        broker.Cluster.CreateOn("t", [2, 3]);
-        broker.Cluster.Report("t", 0, leader: 1, epoch: 4);
+        await broker.CreateOnAsync("t", [2, 3]);
+        await broker.ReportAsync("t", 0, leader: 1, epoch: 4);
         using var client = await broker.ConnectAsync();
         var fetch = Batches.Fetch("t", 0, 0);
         fetch.Topics[0].TopicId = broker.Cluster.Image.TopicsByName["t"].Id;
@@ -268,7 +268,7 @@ public sealed class LeadershipTests
     public async Task A_leader_names_itself_to_a_consumer_with_an_older_epoch()
     {
         await using var broker = await StartAsync();
-        broker.Cluster.CreateOn("t", [1]);
+        await broker.CreateOnAsync("t", [1]);
         using var client = await broker.ConnectAsync();
         var epoch = broker.PartitionOf("t").Status.LeaderEpoch.Value;
         var fetch = Batches.Fetch("t", 0, 0);
@@ -289,10 +289,10 @@ public sealed class LeadershipTests
     public async Task Nobody_is_sent_to_a_broker_that_is_not_there(bool isKnown)
     {
         await using var broker = await StartAsync();
-        broker.Cluster.CreateOn("t", [2, 3]);
+        await broker.CreateOnAsync("t", [2, 3]);
         if (isKnown)
-            broker.Cluster.Report("t", 0, leader: 3, epoch: 9);
-        broker.Cluster.Fence(3);
+            await broker.ReportAsync("t", 0, leader: 3, epoch: 9);
+        await broker.FenceAsync(3);
         using var client = await broker.ConnectAsync();
 
         var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(
@@ -311,7 +311,7 @@ public sealed class LeadershipTests
     {
         var broker = await TestBroker.StartAsync();
         for (var id = 2; id <= 4; id++)
-            broker.Cluster.Register(id);
+            await broker.RegisterAsync(id);
         return broker;
     }
 

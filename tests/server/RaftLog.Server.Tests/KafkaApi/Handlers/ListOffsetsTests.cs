@@ -5,8 +5,10 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
-public sealed class ListOffsetsTests
+public sealed class ListOffsetsTests(SharedBroker shared) : IClassFixture<SharedBroker>
 {
+    private readonly string _topic = shared.NewTopicName();
+
     [Theory]
     [InlineData(-1, 3, -1)]
     [InlineData(-2, 0, -1)]
@@ -20,22 +22,24 @@ public sealed class ListOffsetsTests
     [InlineData(901, -1, -1)]
     public async Task Every_kind_of_timestamp_finds_its_record(long timestamp, long offset, long found)
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
         await client.ProduceAsync(
-            "t",
+            _topic,
             new RecordBatchBuilder().Append(100, default, "a"u8).Append(900, default, "b"u8).ToArray()
         );
-        await client.ProduceAsync("t", new RecordBatchBuilder().Append(500, default, "c"u8).ToArray());
+        await client.ProduceAsync(_topic, new RecordBatchBuilder().Append(500, default, "c"u8).ToArray());
 
-        var response = await AskAsync(client, 11, ("t", 0, timestamp));
+        var response = await AskAsync(client, 11, (_topic, 0, timestamp));
 
         Assert.Equal(
             (ErrorCode.None, offset, found),
             (response[0].ErrorCode, response[0].Offset, response[0].Timestamp)
         );
-        Assert.Equal(offset < 0 ? -1 : broker.PartitionOf("t").Status.LeaderEpoch.Value, response[0].LeaderEpoch);
+        Assert.Equal(
+            offset < 0 ? -1 : shared.Broker.PartitionOf(_topic).Status.LeaderEpoch.Value,
+            response[0].LeaderEpoch
+        );
     }
 
     [Theory]
@@ -46,27 +50,28 @@ public sealed class ListOffsetsTests
     [InlineData(-7, 11)]
     public async Task A_special_timestamp_its_version_does_not_have_is_unsupported(long timestamp, short version)
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
 
-        Assert.Equal(ErrorCode.UnsupportedVersion, (await AskAsync(client, version, ("t", 0, timestamp)))[0].ErrorCode);
+        Assert.Equal(
+            ErrorCode.UnsupportedVersion,
+            (await AskAsync(client, version, (_topic, 0, timestamp)))[0].ErrorCode
+        );
     }
 
     [Fact]
     public async Task A_partition_asked_about_twice_is_an_invalid_request_and_the_others_get_responses()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", partitions: 2);
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic, partitions: 2);
 
         var response = await AskAsync(
             client,
             5,
-            ("t", 0, -1),
-            ("t", 0, -2),
-            ("t", 1, -1),
-            ("t", 9, -1),
+            (_topic, 0, -1),
+            (_topic, 0, -2),
+            (_topic, 1, -1),
+            (_topic, 9, -1),
             ("none", 0, -1)
         );
 
@@ -85,11 +90,10 @@ public sealed class ListOffsetsTests
     [Fact]
     public async Task The_current_epoch_ends_at_the_log_end_and_a_future_one_is_unknown()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
-        await client.ProduceAsync("t", Batches.Of("a", "b"));
-        var epoch = broker.PartitionOf("t").Status.LeaderEpoch.Value;
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
+        await client.ProduceAsync(_topic, Batches.Of("a", "b"));
+        var epoch = shared.Broker.PartitionOf(_topic).Status.LeaderEpoch.Value;
 
         Assert.Equal((ErrorCode.None, epoch, 2L), await EndOfAsync(epoch, -1));
         Assert.Equal((ErrorCode.None, -1, -1L), await EndOfAsync(epoch + 1, -1));
@@ -104,7 +108,7 @@ public sealed class ListOffsetsTests
                 [
                     new OffsetForLeaderEpochRequest.OffsetForLeaderTopic
                     {
-                        Topic = "t",
+                        Topic = _topic,
                         Partitions =
                         [
                             new OffsetForLeaderEpochRequest.OffsetForLeaderPartition

@@ -60,7 +60,13 @@ public sealed class MetadataTests
     [Fact]
     public async Task Brokers_are_advertised_for_the_listener_that_received_the_request()
     {
-        await using var broker = await TestBroker.StartAsync();
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions
+            {
+                Alter = static options =>
+                    (options.Listeners[0].Advertised, options.Node.Rack) = ("broker.test:19092", "r1"),
+            }
+        );
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t", partitions: 2);
 
@@ -87,7 +93,7 @@ public sealed class MetadataTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
-        broker.Cluster.Fence(1);
+        await broker.FenceAsync(1);
 
         var response = await AskAsync(client, Named("t"), 13);
 
@@ -110,8 +116,8 @@ public sealed class MetadataTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await ConnectAsAsync(broker, software, softwareVersion);
         await client.CreateTopicAsync("t");
-        broker.Cluster.Register(2);
-        broker.Cluster.Fence(2);
+        await broker.RegisterAsync(2);
+        await broker.FenceAsync(2);
 
         Assert.Equal(isListed ? [1, 2] : [1], BrokerIds(await AskAsync(client, Named("t"), version)));
         Assert.Equal([1], BrokerIds(await AskAsync(client, new MetadataRequest { Topics = [] }, version)));
@@ -124,15 +130,16 @@ public sealed class MetadataTests
         var clock = new FakeTimeProvider();
         await using var broker = await TestBroker.StartAsync();
         broker.Cluster.RecentBrokers = new RecentBrokers(clock);
+        broker.Server.Member.Applying += broker.Cluster.RecentBrokers.Apply;
         using var client = await ConnectAsAsync(broker, "librdkafka", "2.16.0");
         await client.CreateTopicAsync("t");
-        broker.Cluster.Register(2);
+        await broker.RegisterAsync(2);
         clock.Advance(RecentBrokers.Memory);
-        broker.Cluster.Fence(2);
-        broker.Cluster.Unregister(2);
+        await broker.FenceAsync(2);
+        await broker.UnregisterAsync(2);
 
         clock.Advance(RecentBrokers.Memory - TimeSpan.FromSeconds(1));
-        broker.Cluster.Register(3);
+        await broker.RegisterAsync(3);
         Assert.Equal([1, 3, 2], BrokerIds(await AskAsync(client, Named("t"), 13)));
 
         clock.Advance(TimeSpan.FromSeconds(1));
@@ -145,7 +152,7 @@ public sealed class MetadataTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
-        broker.Hide("t", 0);
+        broker.Partitions.Hidden = broker.PartitionOf("t", 0);
 
         var row = Assert.Single(Assert.Single((await AskAsync(client, Named("t"), 9)).Topics).Partitions);
 
@@ -174,7 +181,7 @@ public sealed class MetadataTests
     [Fact]
     public async Task A_broker_without_auto_creation_returns_unknown_topic()
     {
-        var options = new TestBrokerOptions { Configs = new() { ["auto.create.topics.enable"] = "false" } };
+        var options = new TestBrokerOptions { Alter = static options => options.AutoCreateTopics = false };
         await using var broker = await TestBroker.StartAsync(options);
         using var client = await broker.ConnectAsync();
 

@@ -11,7 +11,7 @@ using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
-public sealed class ProduceDeadlineTests
+public sealed class ProduceDeadlineTests(SharedBroker shared) : IClassFixture<SharedBroker>
 {
     private static readonly ProduceOutcome Ok = new(
         ProduceStatus.Ok,
@@ -27,8 +27,7 @@ public sealed class ProduceDeadlineTests
     {
         var time = new FakeTimeProvider();
         using var wheel = new DeadlineWheel(time);
-        await using var broker = await TestBroker.StartAsync();
-        var (operation, queue) = Start(broker, wheel, partitions: 2);
+        var (operation, queue) = Start(shared.Broker, wheel, partitions: 2);
 
         operation.Produced(1, Ok);
         operation.Posted(TimeSpan.FromSeconds(1));
@@ -48,8 +47,7 @@ public sealed class ProduceDeadlineTests
     public async Task A_response_in_time_leaves_no_deadline_behind()
     {
         using var wheel = new DeadlineWheel(new FakeTimeProvider());
-        await using var broker = await TestBroker.StartAsync();
-        var (operation, queue) = Start(broker, wheel, partitions: 1);
+        var (operation, queue) = Start(shared.Broker, wheel, partitions: 1);
 
         operation.Posted(TimeSpan.FromSeconds(1));
         Assert.Equal(1, wheel.Count);
@@ -63,8 +61,7 @@ public sealed class ProduceDeadlineTests
     public async Task No_response_is_sent_while_the_handler_is_still_posting()
     {
         using var wheel = new DeadlineWheel(new FakeTimeProvider());
-        await using var broker = await TestBroker.StartAsync();
-        var (operation, queue) = Start(broker, wheel, partitions: 1);
+        var (operation, queue) = Start(shared.Broker, wheel, partitions: 1);
 
         operation.Produced(0, Ok);
         Assert.Empty(queue.Answers);

@@ -11,21 +11,22 @@ using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
-public sealed class ProduceTests
+public sealed class ProduceTests(SharedBroker shared) : IClassFixture<SharedBroker>
 {
+    private readonly string _topic = shared.NewTopicName();
+
     [Theory]
     [InlineData((short)2)]
     [InlineData((short)-2)]
     public async Task Acks_other_than_minus_1_0_and_1_are_refused(short acks)
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
 
-        var response = await client.ProduceAsync("t", Batches.Of("x"), acks);
+        var response = await client.ProduceAsync(_topic, Batches.Of("x"), acks);
 
         Assert.Equal((ErrorCode.InvalidRequiredAcks, -1L), (response.ErrorCode, response.BaseOffset));
-        Assert.Equal(0, broker.PartitionOf("t").Status.LogEndOffset.Value);
+        Assert.Equal(0, shared.Broker.PartitionOf(_topic).Status.LogEndOffset.Value);
     }
 
     [Fact]
@@ -35,7 +36,7 @@ public sealed class ProduceTests
 
         var rejection = BatchAdmission.Admit(
             new ReceivedRecords(records, frame: null, new PayloadPool()),
-            new TopicPartition("t", 0),
+            new TopicPartition(_topic, 0),
             TopicSettings.Default,
             version: 9,
             verifier: null,
@@ -55,8 +56,8 @@ public sealed class ProduceTests
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", partitions: 2);
-        broker.Hide("t", 1);
+        await client.CreateTopicAsync(_topic, partitions: 2);
+        broker.Partitions.Hidden = broker.PartitionOf(_topic, 1);
         var corrupt = Batches.Of("x");
         corrupt[^1] ^= 1;
         var request = new ProduceRequest
@@ -65,14 +66,14 @@ public sealed class ProduceTests
             TimeoutMs = 20_000,
             TopicData =
             [
-                Topic("t", (1, Batches.Of("x")), (7, Batches.Of("x")), (0, Batches.Of("x")), (0, corrupt), (0, [])),
+                Topic(_topic, (1, Batches.Of("x")), (7, Batches.Of("x")), (0, Batches.Of("x")), (0, corrupt), (0, [])),
                 Topic("none", (0, Batches.Of("x"))),
             ],
         };
 
         var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(request, 10);
 
-        Assert.Equal(["t", "none"], response.Responses.Select(static topic => topic.Name));
+        Assert.Equal([_topic, "none"], response.Responses.Select(static topic => topic.Name));
         Assert.Equal([1, 7, 0, 0, 0], response.Responses[0].PartitionResponses.Select(static row => row.Index));
         Assert.Equal(
             [
@@ -93,29 +94,28 @@ public sealed class ProduceTests
     [Fact]
     public async Task Large_batches_are_stored_as_they_were_sent_whether_they_come_alone_or_together()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", 2, ("message.timestamp.type", "LogAppendTime"));
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic, 2, ("message.timestamp.type", "LogAppendTime"));
         var values = Enumerable.Range(0, 5).Select(static i => new string((char)('a' + i), 300_000)).ToList();
 
-        await client.ProduceAsync("t", Batches.Of(values[0]));
+        await client.ProduceAsync(_topic, Batches.Of(values[0]));
         var together = new ProduceRequest
         {
             Acks = -1,
             TimeoutMs = 20_000,
             TopicData =
             [
-                Topic("t", (0, Batches.Of(values[1])), (1, Batches.Of(values[2])), (0, Batches.Of(values[3]))),
+                Topic(_topic, (0, Batches.Of(values[1])), (1, Batches.Of(values[2])), (0, Batches.Of(values[3]))),
             ],
         };
         await client.RoundTripAsync<ProduceRequest, ProduceResponse>(together, 9);
-        await client.ProduceAsync("t", Batches.Of(values[4]), partition: 1);
+        await client.ProduceAsync(_topic, Batches.Of(values[4]), partition: 1);
 
         Assert.Equal([values[0], values[1], values[3]], await ReadAsync(0));
         Assert.Equal([values[2], values[4]], await ReadAsync(1));
 
         async Task<List<string>> ReadAsync(int partition) =>
-            (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", partition, 0), 11))
+            (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch(_topic, partition, 0), 11))
                 .Only()
                 .Values();
     }
@@ -125,11 +125,11 @@ public sealed class ProduceTests
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        await client.CreateTopicAsync(_topic);
 
-        broker.Hide("t", 0);
+        broker.Partitions.Hidden = broker.PartitionOf(_topic, 0);
         var responses = new List<ErrorCode> { await SendAsync(0) };
-        broker.Show("t", 0);
+        broker.Partitions.Hidden = null;
         responses.AddRange([await SendAsync(1), await SendAsync(0), await SendAsync(1)]);
 
         Assert.Equal(
@@ -148,7 +148,7 @@ public sealed class ProduceTests
                 },
                 $"{sequence}"
             );
-            return (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, batch), 10))
+            return (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce(_topic, 0, batch), 10))
                 .Only()
                 .ErrorCode;
         }
@@ -159,9 +159,9 @@ public sealed class ProduceTests
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        await client.CreateTopicAsync(_topic);
 
-        await client.SendAsync(Batches.Produce("t", 0, Batches.Of("x")), 9);
+        await client.SendAsync(Batches.Produce(_topic, 0, Batches.Of("x")), 9);
         await client.SendAsync(Batches.Produce("none", 0, Batches.Of("x"), acks: 0), 9, expectsAnswer: false);
 
         Assert.Equal(ErrorCode.None, (await client.ReadAsync<ProduceResponse>()).Only().ErrorCode);
@@ -172,12 +172,11 @@ public sealed class ProduceTests
     [Fact]
     public async Task A_batch_above_max_message_bytes_is_too_large()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", 1, ("max.message.bytes", "200"));
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic, 1, ("max.message.bytes", "200"));
 
-        var fits = await client.ProduceAsync("t", Batches.Of(new string('x', 100)));
-        var doesNot = await client.ProduceAsync("t", Batches.Of(new string('x', 200)));
+        var fits = await client.ProduceAsync(_topic, Batches.Of(new string('x', 100)));
+        var doesNot = await client.ProduceAsync(_topic, Batches.Of(new string('x', 200)));
 
         Assert.Equal(ErrorCode.None, fits.ErrorCode);
         Assert.Equal(
@@ -192,9 +191,8 @@ public sealed class ProduceTests
     [Fact]
     public async Task A_transactional_id_is_optional_for_plain_records_and_required_for_transactional_ones()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
         var transactional = new RecordBatchOptions
         {
             ProducerId = 7,
@@ -202,11 +200,11 @@ public sealed class ProduceTests
             BaseSequence = 0,
             IsTransactional = true,
         };
-        var plain = Batches.Produce("t", 0, Batches.Of("x"));
+        var plain = Batches.Produce(_topic, 0, Batches.Of("x"));
         plain.TransactionalId = "tx";
 
         var accepted = (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(plain, 9)).Only();
-        var rejected = await client.ProduceAsync("t", Batches.Of(transactional, "x"));
+        var rejected = await client.ProduceAsync(_topic, Batches.Of(transactional, "x"));
 
         Assert.Equal(
             (ErrorCode.None, ErrorCode.TransactionalIdAuthorizationFailed),
@@ -224,12 +222,12 @@ public sealed class ProduceTests
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", 1, ("cleanup.policy", "compact"));
+        await client.CreateTopicAsync(_topic, 1, ("cleanup.policy", "compact"));
         var batch = new RecordBatchBuilder();
         for (var i = 0; i < 8; i++)
             batch.Append(1, i % 2 == 0 ? NullableBytes.Null : new NullableBytes("k"u8), "v"u8);
 
-        var response = await client.ProduceAsync("t", batch.ToArray());
+        var response = await client.ProduceAsync(_topic, batch.ToArray());
 
         Assert.Equal(ErrorCode.InvalidRecord, response.ErrorCode);
         Assert.StartsWith(
@@ -238,9 +236,9 @@ public sealed class ProduceTests
             StringComparison.Ordinal
         );
         Assert.Equal([0, 2, 4, 6], response.RecordErrors.Select(static error => error.BatchIndex));
-        Assert.All(response.RecordErrors, static error =>
+        Assert.All(response.RecordErrors, error =>
             Assert.Equal(
-                "Compacted topic cannot accept message without key in topic partition t-0",
+                $"Compacted topic cannot accept message without key in topic partition {_topic}-0",
                 error.BatchIndexErrorMessage
             )
         );
@@ -249,10 +247,9 @@ public sealed class ProduceTests
     [Fact]
     public async Task An_invalid_timestamp_takes_precedence_over_other_record_errors()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
+        using var client = await shared.Broker.ConnectAsync();
         await client.CreateTopicAsync(
-            "t",
+            _topic,
             1,
             ("cleanup.policy", "compact"),
             ("message.timestamp.before.max.ms", "3600000")
@@ -264,7 +261,7 @@ public sealed class ProduceTests
             .Append(5, "k"u8, "v"u8)
             .ToArray();
 
-        var response = await client.ProduceAsync("t", batch);
+        var response = await client.ProduceAsync(_topic, batch);
 
         Assert.Equal(
             (ErrorCode.InvalidTimestamp, "One or more records have been rejected due to invalid timestamp"),
@@ -281,14 +278,13 @@ public sealed class ProduceTests
     [Fact]
     public async Task A_response_names_ten_thousand_bad_records_and_counts_them_all()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", 1, ("cleanup.policy", "compact"));
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic, 1, ("cleanup.policy", "compact"));
         var batch = new RecordBatchBuilder();
         for (var i = 0; i < 10_001; i++)
             batch.Append(1, default, default);
 
-        var response = await client.ProduceAsync("t", batch.ToArray());
+        var response = await client.ProduceAsync(_topic, batch.ToArray());
 
         Assert.Equal(10_000, response.RecordErrors.Count);
         Assert.Contains("due to 10001 record errors", response.ErrorMessage, StringComparison.Ordinal);
@@ -314,7 +310,7 @@ public sealed class ProduceTests
             BatchValidationResult.KeyMissing,
             batch.ToArray(),
             rules,
-            new TopicPartition("t", 0),
+            new TopicPartition(_topic, 0),
             room
         );
 
@@ -326,9 +322,8 @@ public sealed class ProduceTests
     [Fact]
     public async Task Lz4_frames_with_linked_blocks_are_refused_since_java_clients_cannot_read_them()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
         var linked = Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Lz4 }, "x");
         linked[RecordBatchHeader.Bytes + 4] &= 0xDF;
         linked[RecordBatchHeader.Bytes + 6] = (byte)(
@@ -336,7 +331,7 @@ public sealed class ProduceTests
         );
         BinaryPrimitives.WriteUInt32BigEndian(linked.AsSpan(17), RecordBatch.ComputeCrc(linked));
 
-        var response = await client.ProduceAsync("t", linked);
+        var response = await client.ProduceAsync(_topic, linked);
 
         Assert.Equal(ErrorCode.UnknownServerError, response.ErrorCode);
         Assert.Contains("independent blocks", response.ErrorMessage, StringComparison.Ordinal);
@@ -345,12 +340,13 @@ public sealed class ProduceTests
     [Fact]
     public async Task Log_append_time_is_stamped_and_reported()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", 1, ("message.timestamp.type", "LogAppendTime"));
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic, 1, ("message.timestamp.type", "LogAppendTime"));
 
-        var response = await client.ProduceAsync("t", new RecordBatchBuilder().Append(5, default, "v"u8).ToArray());
-        var fetched = (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11)).Only();
+        var response = await client.ProduceAsync(_topic, new RecordBatchBuilder().Append(5, default, "v"u8).ToArray());
+        var fetched = (
+            await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch(_topic, 0, 0), 11)
+        ).Only();
 
         Assert.InRange(response.LogAppendTimeMs, 1_600_000_000_000, long.MaxValue);
         var header = new RecordBatchHeader(fetched.Records.Bytes.Span);
@@ -364,12 +360,16 @@ public sealed class ProduceTests
     [Fact]
     public async Task The_topic_codec_overrides_the_producer_codec()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", 1, ("compression.type", "gzip"));
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic, 1, ("compression.type", "gzip"));
 
-        await client.ProduceAsync("t", Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Lz4 }, "a", "b"));
-        var fetched = (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11)).Only();
+        await client.ProduceAsync(
+            _topic,
+            Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Lz4 }, "a", "b")
+        );
+        var fetched = (
+            await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch(_topic, 0, 0), 11)
+        ).Only();
 
         Assert.Equal(CompressionCodec.Gzip, new RecordBatchHeader(fetched.Records.Bytes.Span).Codec);
         Assert.Equal(["a", "b"], fetched.Values());
@@ -383,19 +383,21 @@ public sealed class ProduceTests
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", 1, ("compression.type", "gzip"));
-        broker.RefusesBlockingWork = isQueueFull;
+        await client.CreateTopicAsync(_topic, 1, ("compression.type", "gzip"));
+        broker.Blocking.IsFull = isQueueFull;
         string[] values = [new('a', bytes), "b", new('c', bytes), "d"];
-        var offered = broker.BlockingWorkOffered;
+        var offered = broker.Blocking.Offered;
 
         foreach (var value in values)
-            await client.SendAsync(Batches.Produce("t", 0, Batches.Of(value)), 9);
+            await client.SendAsync(Batches.Produce(_topic, 0, Batches.Of(value)), 9);
         for (var i = 0; i < values.Length; i++)
             Assert.Equal(i, (await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
 
-        Assert.Equal(2, broker.BlockingWorkOffered - offered);
-        broker.RefusesBlockingWork = false;
-        var fetched = (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11)).Only();
+        Assert.Equal(2, broker.Blocking.Offered - offered);
+        broker.Blocking.IsFull = false;
+        var fetched = (
+            await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch(_topic, 0, 0), 11)
+        ).Only();
         Assert.Equal(CompressionCodec.Gzip, new RecordBatchHeader(fetched.Records.Bytes.Span).Codec);
         Assert.Equal(values, fetched.Values());
     }
@@ -409,14 +411,16 @@ public sealed class ProduceTests
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", 1, ("compression.type", type), ($"compression.{type}.level", level));
+        await client.CreateTopicAsync(_topic, 1, ("compression.type", type), ($"compression.{type}.level", level));
         var value = new string('a', 100_000);
-        var offered = broker.BlockingWorkOffered;
+        var offered = broker.Blocking.Offered;
 
-        await client.ProduceAsync("t", Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Gzip }, value));
+        await client.ProduceAsync(_topic, Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Gzip }, value));
 
-        Assert.Equal(jobs, broker.BlockingWorkOffered - offered);
-        var fetched = (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11)).Only();
+        Assert.Equal(jobs, broker.Blocking.Offered - offered);
+        var fetched = (
+            await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch(_topic, 0, 0), 11)
+        ).Only();
         Assert.Equal([value], fetched.Values());
     }
 
@@ -430,12 +434,11 @@ public sealed class ProduceTests
         ErrorCode expected
     )
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t", 1, ("compression.type", type), ("segment.bytes", "2048"));
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic, 1, ("compression.type", type), ("segment.bytes", "2048"));
         var batch = Batches.Of(new RecordBatchOptions { Codec = codec }, new string('a', 20_000));
 
-        await client.SendAsync(Batches.Produce("t", 0, batch), 9);
+        await client.SendAsync(Batches.Produce(_topic, 0, batch), 9);
 
         Assert.Equal(expected, (await client.ReadAsync<ProduceResponse>()).Only().ErrorCode);
     }
@@ -443,11 +446,10 @@ public sealed class ProduceTests
     [Fact]
     public async Task Zstd_needs_version_7()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
         var request = Batches.Produce(
-            "t",
+            _topic,
             0,
             Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Zstd }, "a")
         );
@@ -462,9 +464,8 @@ public sealed class ProduceTests
     [Fact]
     public async Task A_retried_idempotent_batch_gets_its_first_offset_and_a_gap_is_refused()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
         var init = await client.RoundTripAsync<InitProducerIdRequest, InitProducerIdResponse>(
             new InitProducerIdRequest { TransactionalId = null },
             4
@@ -482,14 +483,14 @@ public sealed class ProduceTests
                 "b"
             );
 
-        Assert.Equal(0, (await client.ProduceAsync("t", Batch(0))).BaseOffset);
-        Assert.Equal(2, (await client.ProduceAsync("t", Batch(2))).BaseOffset);
-        Assert.Equal(0, (await client.ProduceAsync("t", Batch(0))).BaseOffset);
-        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, (await client.ProduceAsync("t", Batch(9))).ErrorCode);
+        Assert.Equal(0, (await client.ProduceAsync(_topic, Batch(0))).BaseOffset);
+        Assert.Equal(2, (await client.ProduceAsync(_topic, Batch(2))).BaseOffset);
+        Assert.Equal(0, (await client.ProduceAsync(_topic, Batch(0))).BaseOffset);
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, (await client.ProduceAsync(_topic, Batch(9))).ErrorCode);
         var producers = await client.RoundTripAsync<DescribeProducersRequest, DescribeProducersResponse>(
             new DescribeProducersRequest
             {
-                Topics = [new DescribeProducersRequest.TopicRequest { Name = "t", PartitionIndexes = [0] }],
+                Topics = [new DescribeProducersRequest.TopicRequest { Name = _topic, PartitionIndexes = [0] }],
             },
             0
         );
@@ -502,7 +503,7 @@ public sealed class ProduceTests
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        await client.CreateTopicAsync(_topic);
         var batch = Batches.Of(
             new RecordBatchOptions
             {
@@ -523,9 +524,9 @@ public sealed class ProduceTests
             "c"
         );
 
-        Assert.Equal(ErrorCode.None, (await client.ProduceAsync("t", batch)).ErrorCode);
-        Assert.Equal(ErrorCode.None, (await client.ProduceAsync("t", batch)).ErrorCode);
-        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, (await client.ProduceAsync("t", ahead)).ErrorCode);
+        Assert.Equal(ErrorCode.None, (await client.ProduceAsync(_topic, batch)).ErrorCode);
+        Assert.Equal(ErrorCode.None, (await client.ProduceAsync(_topic, batch)).ErrorCode);
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, (await client.ProduceAsync(_topic, ahead)).ErrorCode);
 
         Assert.Equal(batch.Length, broker.Metrics.ReceivedBytes);
     }
@@ -533,10 +534,9 @@ public sealed class ProduceTests
     [Fact]
     public async Task Version_13_names_topics_by_id()
     {
-        await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
-        Assert.True(broker.Cluster.Image.TryGetTopic("t", out var topic));
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
+        Assert.True(shared.Broker.Cluster.Image.TryGetTopic(_topic, out var topic));
         var known = Batches.Produce("", 0, Batches.Of("x"));
         known.TopicData[0].TopicId = topic.Id;
         var unknown = Batches.Produce("", 0, Batches.Of("x"));
@@ -557,11 +557,11 @@ public sealed class ProduceTests
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("t");
+        await client.CreateTopicAsync(_topic);
 
         for (var i = 0; i < 20; i++)
-            await client.ProduceAsync("t", Batches.Of("x"));
-        await client.ProduceAsync("t", Batches.Of(new string('x', 200)), acks: 7);
+            await client.ProduceAsync(_topic, Batches.Of("x"));
+        await client.ProduceAsync(_topic, Batches.Of(new string('x', 200)), acks: 7);
 
         Assert.Equal(0, broker.Connections.RequestMemory.HeldBytes);
         Assert.Equal(0, broker.Handlers.Deadlines.Count);

@@ -104,12 +104,12 @@ public sealed class RequestCostTests
     [Slow(SlowBecause.Exhaustive)]
     public async Task The_largest_requests_stay_within_the_limits(ApiKey api)
     {
+        await using var denying = await StartAsync(isAuthorized: false);
         List<Cost> costs = [];
         var versions = MessageTable.Get(api).Versions;
         foreach (var version in new[] { versions.Lowest, versions.Highest }.Distinct())
         {
             await using var broker = await StartAsync(isAuthorized: true);
-            await using var denying = await StartAsync(isAuthorized: false);
             foreach (
                 var (shape, frame) in new LargestRequests(
                     api,
@@ -154,17 +154,18 @@ public sealed class RequestCostTests
         var broker = await TestBroker.StartAsync(
             new TestBrokerOptions
             {
-                Connections = new() { RequestElementsMax = ElementsMax },
+                Connections = static limits => limits with { RequestElementsMax = ElementsMax },
+                // The limits exclude the audit log, which formats a line for each changed resource.
+                Handlers = static services => services with { Audit = null },
                 Authorizer = new AclAuthorizer(
                     static () => Coordination.Metadata.MetadataImage.Empty.Acls,
                     isAuthorized ? ["User:ANONYMOUS"] : []
                 ),
-                Configs = new()
+                Alter = static options =>
                 {
-                    ["auto.create.topics.enable"] = "false",
-                    ["group.initial.rebalance.delay.ms"] = "0",
-                    ["offsets.topic.num.partitions"] = "1",
-                    ["transaction.state.log.num.partitions"] = "1",
+                    options.AutoCreateTopics = false;
+                    options.Groups["offsets.topic.num.partitions"] = "1";
+                    options.Transactions["transaction.state.log.num.partitions"] = "1";
                 },
             }
         );

@@ -21,7 +21,7 @@ public sealed class RequestLimitTests
     )
     {
         await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Connections = new() { RequestElementsMax = 100 } }
+            new TestBrokerOptions { Connections = static limits => limits with { RequestElementsMax = 100 } }
         );
         using var client = await broker.ConnectAsync();
 
@@ -85,7 +85,7 @@ public sealed class RequestLimitTests
     public async Task Topics_beyond_the_limit_of_one_request_are_created_by_the_next()
     {
         await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Configs = new() { ["num.partitions"] = "501" } }
+            new TestBrokerOptions { Alter = static options => options.TopicDefaults["num.partitions"] = "501" }
         );
         using var client = await broker.ConnectAsync();
 

@@ -1,16 +1,19 @@
 using Microsoft.Extensions.Time.Testing;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.KafkaApi.Handlers;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
 /// <summary>Broker 1 has stopped leading "lost", and knows of no successor. Broker 2 leads "led".</summary>
-public sealed class StaleMetadataTests
+public sealed class StaleMetadataTests : IDisposable
 {
     private readonly FakeTimeProvider _time = new();
+    private GroupCoordinator? _groups;
+
+    public void Dispose() => _groups?.Dispose();
 
     [Fact]
     public async Task Isolated_broker_names_no_leader_and_disconnects_a_client_that_keeps_asking()
@@ -80,18 +83,20 @@ public sealed class StaleMetadataTests
     private async Task<TestBroker> StartAsync(bool isStale)
     {
         var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Apis = services => ServedApis.Build(services with { Time = _time }).All }
+            new TestBrokerOptions
+            {
+                RequestTime = _time,
+                Handlers = services => services with { Groups = _groups = TestGroups.CoordinatorOf(services) },
+            }
         );
         for (var id = 2; id <= 3; id++)
-            broker.Cluster.Register(id);
-        broker.Cluster.CreateOn("lost", [1, 2]);
-        broker.Cluster.Report("lost", 0, leader: 1, epoch: 4);
-        broker.Cluster.CreateOn("led", [2, 3]);
-        broker.Cluster.Report("led", 0, leader: 2, epoch: 1);
-        broker.Cluster.CreateOn("leaderless", [2, 3]);
-        broker.Cluster.IsStale = isStale;
-        if (isStale)
-            broker.Cluster.Controller = NodeId.None;
+            await broker.RegisterAsync(id);
+        await broker.CreateOnAsync("lost", [1, 2]);
+        await broker.ReportAsync("lost", 0, leader: 1, epoch: 4);
+        await broker.CreateOnAsync("led", [2, 3]);
+        await broker.ReportAsync("led", 0, leader: 2, epoch: 1);
+        await broker.CreateOnAsync("leaderless", [2, 3]);
+        broker.Cluster.IsIsolated = isStale;
         return broker;
     }
 }

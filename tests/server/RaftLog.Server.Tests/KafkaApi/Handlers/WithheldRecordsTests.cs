@@ -1,12 +1,11 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Cluster.Limits;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 
 /// <summary>
-/// Fetches of records that the broker cannot send yet (KP-35). The disk read queue is full, and the first batches of
+/// Fetches of records that the broker cannot send yet (KP-35). The disk read queue is full, and the batches of
 /// topic "cold" are only on disk. Topic "hot" has one batch in memory.
 /// </summary>
 public sealed class WithheldRecordsTests : IAsyncLifetime
@@ -21,8 +20,7 @@ public sealed class WithheldRecordsTests : IAsyncLifetime
         _broker = await TestBroker.StartAsync(
             new TestBrokerOptions
             {
-                TailCacheBytes = 200_000,
-                Fetch = new FetchOptions { SessionsMax = 1 },
+                Handlers = static services => services with { Fetch = services.Fetch with { SessionsMax = 1 } },
             }
         );
         _client = await _broker.ConnectAsync();
@@ -30,8 +28,9 @@ public sealed class WithheldRecordsTests : IAsyncLifetime
         await _client.CreateTopicAsync("hot", partitions: 4);
         for (var i = 0; i < 10; i++)
             await _client.ProduceAsync("cold", Batches.Of(new string('x', 60_000)));
+        await _broker.EvictTailCacheAsync();
         await _client.ProduceAsync("hot", Batches.Of("recent"));
-        _broker.RefusesBlockingWork = true;
+        _broker.Blocking.IsFull = true;
     }
 
     public async ValueTask DisposeAsync()
@@ -74,7 +73,7 @@ public sealed class WithheldRecordsTests : IAsyncLifetime
         );
         Assert.Equal(["recent"], rows[1].Values());
 
-        _broker.RefusesBlockingWork = false;
+        _broker.Blocking.IsFull = false;
         Assert.Equal(10, (await FetchRowsAsync(request))[0].Values().Count);
     }
 
@@ -88,7 +87,7 @@ public sealed class WithheldRecordsTests : IAsyncLifetime
         request = Batches.Fetch("cold", 0, 0, Hour);
         (request.SessionId, request.SessionEpoch) = (session, 1);
         var withheld = await FetchAsync(request);
-        _broker.RefusesBlockingWork = false;
+        _broker.Blocking.IsFull = false;
         (request.Topics, request.SessionEpoch) = ([], 2);
         var sent = (await FetchAsync(request)).Only();
 
@@ -104,7 +103,7 @@ public sealed class WithheldRecordsTests : IAsyncLifetime
         request.SessionEpoch = 0;
 
         Assert.Equal(0, (await FetchAsync(request)).SessionId);
-        _broker.RefusesBlockingWork = false;
+        _broker.Blocking.IsFull = false;
         Assert.NotEqual(0, (await FetchAsync(request)).SessionId);
     }
 

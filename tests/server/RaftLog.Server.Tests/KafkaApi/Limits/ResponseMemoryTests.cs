@@ -1,5 +1,4 @@
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.TestKit.Brokers;
 
@@ -11,7 +10,7 @@ public sealed class ResponseMemoryTests
     public async Task Without_memory_small_batches_are_served_and_a_large_one_gets_an_early_empty_response()
     {
         await using var broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { Connections = new ConnectionLimits { UnsentBytesHardMax = -1 } }
+            new TestBrokerOptions { Connections = static limits => limits with { UnsentBytesHardMax = -1 } }
         );
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
@@ -26,13 +25,18 @@ public sealed class ResponseMemoryTests
     public async Task A_client_that_stops_reading_is_disconnected_when_others_need_the_memory()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Elsewhere the kernel may buffer the whole response.");
-        var options = new ConnectionLimits
-        {
-            UnsentBytesHardMax = 500_000,
-            SendBytesMax = 16 << 10,
-            SweepInterval = TimeSpan.FromMilliseconds(20),
-        };
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Connections = options });
+        await using var broker = await TestBroker.StartAsync(
+            new TestBrokerOptions
+            {
+                Connections = static limits =>
+                    limits with
+                    {
+                        UnsentBytesHardMax = 500_000,
+                        SendBytesMax = 16 << 10,
+                        SweepInterval = TimeSpan.FromMilliseconds(20),
+                    },
+            }
+        );
         using var stalled = await RawClient.ConnectAsync(broker.EndPoint, receiveBufferBytes: 4096);
         await stalled.CreateTopicAsync("t");
         await stalled.ProduceAsync("t", Batches.Of(new string('x', 900_000)));

@@ -19,9 +19,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     private TestBroker _broker = null!; // started before each test
 
     public async ValueTask InitializeAsync() =>
-        _broker = await TestBroker.StartAsync(
-            new TestBrokerOptions { ConnectionTime = _time, Authorizer = _authorizer }
-        );
+        _broker = await TestBroker.StartAsync(new TestBrokerOptions { RequestTime = _time, Authorizer = _authorizer });
 
     public ValueTask DisposeAsync() => _broker.DisposeAsync();
 

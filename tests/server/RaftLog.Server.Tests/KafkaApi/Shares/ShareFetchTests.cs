@@ -26,13 +26,14 @@ public sealed class ShareFetchTests
     [Fact]
     public async Task The_in_flight_limit_counts_locks_and_not_the_distance_to_the_oldest_lock()
     {
-        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { TailCacheBytes = 1 });
+        await using var broker = await TestBroker.StartAsync();
         using var member = await RawShareMember.StartAsync(
             await broker.ConnectAsync(),
             "jobs",
             300,
             ("share.partition.max.record.locks", "100")
         );
+        await broker.EvictTailCacheAsync();
 
         Assert.Equal("0-99#1", await member.FetchAsync(500));
         Assert.Equal("", await member.FetchAsync(500, r => r.MaxWaitMs = 0));
@@ -89,7 +90,7 @@ public sealed class ShareFetchTests
     {
         await using var broker = await TestBroker.StartAsync();
         using var member = await RawShareMember.StartAsync(await broker.ConnectAsync(), "jobs", records: 2000);
-        await LimitToHundredBytesPerSecondAsync(broker, member);
+        await LimitToHundredBytesPerSecondAsync(member);
 
         var response = await member.Client.RoundTripAsync<ShareFetchRequest, ShareFetchResponse>(member.Fetch(2000), 2);
 
@@ -101,7 +102,7 @@ public sealed class ShareFetchTests
     {
         await using var broker = await TestBroker.StartAsync();
         using var member = await RawShareMember.StartAsync(await broker.ConnectAsync(), "jobs", records: 4000);
-        await LimitToHundredBytesPerSecondAsync(broker, member);
+        await LimitToHundredBytesPerSecondAsync(member);
 
         var response = await member.Client.RoundTripAsync<ShareFetchRequest, ShareFetchResponse>(member.Fetch(2000), 2);
 
@@ -133,7 +134,7 @@ public sealed class ShareFetchTests
         );
     }
 
-    private static async Task LimitToHundredBytesPerSecondAsync(TestBroker broker, RawShareMember member)
+    private static async Task LimitToHundredBytesPerSecondAsync(RawShareMember member)
     {
         var quota = new AlterClientQuotasRequest
         {
@@ -147,6 +148,5 @@ public sealed class ShareFetchTests
             ],
         };
         Assert.Empty(await member.SendAsync(quota, 1));
-        broker.Handlers.Quotas.ApplyMetadata(broker.Cluster.Image);
     }
 }

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.KafkaApi.Handlers;
 using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 using RaftLog.TestKit.Brokers;
@@ -37,9 +36,7 @@ public sealed class AccessTableTests
     public async Task Every_permission_that_an_API_asks_for_is_in_the_table()
     {
         await using var broker = await TestBroker.StartAsync();
-        var asked = ServedApis
-            .Build(broker.Handlers)
-            .All.SelectMany(static api => api.Checks.Select(check => (api.Key, check)));
+        var asked = broker.Connections.Apis.All.SelectMany(static api => api.Checks.Select(check => (api.Key, check)));
         var tried = AccessTable.Cases.SelectMany(static row => row.Needs.Select(need => (row.Api, need.Check)));
 
         Assert.Empty(asked.Except(tried));

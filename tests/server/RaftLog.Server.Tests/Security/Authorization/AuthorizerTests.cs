@@ -5,6 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authorization;
@@ -13,7 +14,7 @@ using RaftLog.TestKit.Brokers;
 namespace RaftLog.Server.Tests.Security.Authorization;
 
 /// <summary>The effect of ACL changes on connected clients.</summary>
-public sealed class AuthorizerTests : IAsyncDisposable
+public sealed class AuthorizerTests
 {
     private static readonly StandardAcl MayRead = new(
         ClientIdentity.Anonymous,
@@ -25,17 +26,10 @@ public sealed class AuthorizerTests : IAsyncDisposable
         AclPermission.Allow
     );
 
-    private readonly TestBroker _broker;
-    private readonly LateAuthorizer _authorizer = new();
+    private readonly AwaitableAuthorizer _authorizer = new();
+    private IClusterMetadata _cluster = new TestClusterMetadata();
 
-    public AuthorizerTests()
-    {
-        // Blocking is safe here: the broker starts listening immediately.
-        _broker = TestBroker.StartAsync(new TestBrokerOptions { Authorizer = _authorizer }).GetAwaiter().GetResult();
-        _authorizer.Inner = new AclAuthorizer(() => _broker.Cluster.Image.Acls, ["User:admin"]);
-    }
-
-    public ValueTask DisposeAsync() => _broker.DisposeAsync();
+    public AuthorizerTests() => _authorizer.Inner = new AclAuthorizer(() => _cluster.Image.Acls, ["User:admin"]);
 
     [Fact]
     public async Task Without_ACLs_only_super_users_are_authorized()
@@ -61,7 +55,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
         bool isAnyOpen
     )
     {
-        _authorizer.Inner = new AclAuthorizer(() => _broker.Cluster.Image.Acls, [])
+        _authorizer.Inner = new AclAuthorizer(() => _cluster.Image.Acls, [])
         {
             AllowsEveryoneIfNoAcl = static () => true,
         };
@@ -128,15 +122,15 @@ public sealed class AuthorizerTests : IAsyncDisposable
     [Fact]
     public async Task A_fetch_that_waits_gets_nothing_once_the_permission_is_gone()
     {
-        await CreateTopicAsync();
+        await using var broker = await StartBrokerAsync();
         await GiveAsync(MayRead);
-        using var reader = await _broker.ConnectAsync();
+        using var reader = await broker.ConnectAsync();
         await reader.SendAsync(Batches.Fetch("orders", 0, 0, maxWaitMs: 30_000), 12);
         await _authorizer.AskedAsync(AclOperation.Read);
 
         await TakeAsync();
         await GiveAsync(MayRead with { Operation = AclOperation.Write });
-        using var writer = await _broker.ConnectAsync();
+        using var writer = await broker.ConnectAsync();
         var written = await writer.RoundTripAsync<ProduceRequest, ProduceResponse>(
             Batches.Produce("orders", 0, Batches.Of("secret")),
             9
@@ -151,9 +145,9 @@ public sealed class AuthorizerTests : IAsyncDisposable
     [Fact]
     public async Task A_fetch_session_ends_for_the_topic_whose_permission_is_gone()
     {
-        await CreateTopicAsync();
+        await using var broker = await StartBrokerAsync();
         await GiveAsync(MayRead);
-        using var reader = await _broker.ConnectAsync();
+        using var reader = await broker.ConnectAsync();
         var first = Batches.Fetch("orders", 0, 0);
         first.SessionEpoch = 0;
         var session = await reader.RoundTripAsync<FetchRequest, FetchResponse>(first, 12);
@@ -243,10 +237,10 @@ public sealed class AuthorizerTests : IAsyncDisposable
         _authorizer.Allows(ContextOf(client), AclOperation.Read, AclResource.Topic, "orders", OnDenial.Fail);
 
     private async Task GiveAsync(StandardAcl rule) =>
-        await _broker.Cluster.DecideAsync(machine => machine.DecideCreateAcls([rule]), CancellationToken.None);
+        await _cluster.DecideAsync(machine => machine.DecideCreateAcls([rule]), CancellationToken.None);
 
     private async Task TakeAsync() =>
-        await _broker.Cluster.DecideAsync(
+        await _cluster.DecideAsync(
             static machine =>
                 machine.DecideDeleteAcls([
                     new(AclResource.Any, AclPattern.Any, null, null, null, AclOperation.Any, AclPermission.Any),
@@ -254,26 +248,17 @@ public sealed class AuthorizerTests : IAsyncDisposable
             CancellationToken.None
         );
 
-    private async Task CreateTopicAsync()
+    /// <summary>Starts a broker with the topic "orders". The authorizer then reads that broker's ACLs.</summary>
+    private async Task<TestBroker> StartBrokerAsync()
     {
-        var topic = new NewTopic
-        {
-            Name = "orders",
-            Id = _broker.Cluster.NewTopicId(),
-            Partitions = 1,
-            ReplicationFactor = 1,
-        };
-        var results = await _broker.Cluster.DecideAsync(
-            machine => machine.DecideCreateTopics([topic], validateOnly: false),
-            CancellationToken.None
-        );
-        Assert.Equal(ErrorCode.None, results.Single().Error);
+        var broker = await TestBroker.StartAsync(new TestBrokerOptions { Authorizer = _authorizer });
+        _cluster = broker.Cluster;
+        await broker.CreateOnAsync("orders", [1]);
+        return broker;
     }
 
-    /// <summary>
-    /// Breaks a cycle: the broker needs an authorizer, and the real authorizer needs the broker's metadata.
-    /// </summary>
-    private sealed class LateAuthorizer : IAuthorizer
+    /// <summary>Lets a test wait for an authorization check.</summary>
+    private sealed class AwaitableAuthorizer : IAuthorizer
     {
         private readonly ConcurrentDictionary<AclOperation, TaskCompletionSource> _asked = new();
 

@@ -1,5 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Configuration;
 using RaftLog.TestKit.Brokers;
 using static RaftLog.Server.Tests.KafkaApi.Handlers.Admin.AdminRequests;
 
@@ -56,7 +57,7 @@ public sealed class ReplicaApisTests
         await client.CreateTopicAsync("both", 1, ("cleanup.policy", "compact,delete"));
         await client.CreateTopicAsync("neither", 1, ("cleanup.policy", ""));
         await client.CreateTopicAsync("__consumer_offsets");
-        broker.Hide("orders", 1);
+        broker.Partitions.Hidden = broker.PartitionOf("orders", 1);
         var request = DeleteRecords("orders", (1, 0), (0, 0), (2, 0), (-1, 0));
         foreach (var topic in new[] { "compacted", "both", "neither", "__consumer_offsets", "gone" })
             request.Topics.Add(DeleteRecords(topic, (0, 0)).Topics[0]);
@@ -89,6 +90,7 @@ public sealed class ReplicaApisTests
         await client.CreateTopicAsync("b");
         await client.CreateTopicAsync("a", partitions: 2);
         await client.ProduceAsync("b", Batches.Of("some", "records"));
+        await broker.Host.RunMaintenanceAsync(); // measures the free space
 
         var all = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(
             new() { Topics = null },
@@ -104,7 +106,8 @@ public sealed class ReplicaApisTests
         );
 
         var directory = Assert.Single(all.Results);
-        Assert.Equal((broker.Path, 1000L, 400L), (directory.LogDir, directory.TotalBytes, directory.UsableBytes));
+        Assert.Equal((NodeOptions.InMemoryDataDir, broker.Host.Space?.Total), (directory.LogDir, directory.TotalBytes));
+        Assert.InRange(directory.UsableBytes, 1, directory.TotalBytes - 1);
         Assert.Equal(["a-0", "a-1", "b-0"], Names(directory));
         var size = Assert.Single(directory.Topics, static topic => topic.Name == "b").Partitions[0];
         Assert.Equal(
@@ -130,7 +133,7 @@ public sealed class ReplicaApisTests
                 [
                     new()
                     {
-                        Path = broker.Path,
+                        Path = NodeOptions.InMemoryDataDir,
                         Topics = [new() { Name = "a", Partitions = [0, 1] }, new() { Name = "gone", Partitions = [0] }],
                     },
                     new() { Path = "/elsewhere", Topics = [new() { Name = "a", Partitions = [0] }] },
@@ -181,9 +184,10 @@ public sealed class ReplicaApisTests
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync("orders", partitions: 3);
+        await broker.RegisterAsync(2);
+        await broker.CreateOnAsync("orders", [1], [2], [1]);
+        await broker.FenceAsync(2);
         await client.CreateTopicAsync("other");
-        broker.Hide("orders", 1);
 
         var response = await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(
             new() { ElectionType = type, TopicPartitions = null },
