@@ -93,6 +93,7 @@ public sealed class AuditTopicTests
         using var bench = new AuthenticationHarness();
         var dropped = 0;
         var metadata = new TestClusterMetadata();
+        metadata.HoldDecisions(); // the topic is never created, so no event is written
         var records = new InternalProducer(metadata, null!, null!, null!);
         var topic = new AuditTopic(
             "audit",
