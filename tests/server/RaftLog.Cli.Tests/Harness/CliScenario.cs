@@ -63,7 +63,7 @@ internal sealed partial class CliScenario(LiveCluster live)
         );
         await SettleAsync();
 
-        // A broker without a replica learns the first leaders from later metadata, and shows them as offline until then.
+        // A broker without a replica shows a partition as offline until the metadata has its first leader.
         await Waiting.UntilAsync(
             () =>
                 Task.FromResult(
