@@ -7,9 +7,11 @@ internal sealed class Backoff(TimeSpan first, TimeSpan max)
 {
     private long _failures;
 
+    /// <inheritdoc cref="RaftLogClientOptions.NextRandom"/>
+    internal Func<int, int> NextRandom { get; init; } = Random.Shared.Next;
+
     /// <summary>
     /// Returns the next delay, with jitter so that callers that failed together do not retry together.
     /// </summary>
-    internal TimeSpan Next() =>
-        ExponentialBackoff.Delay(first, max, ++_failures) * (0.8 + (0.4 * Random.Shared.NextDouble()));
+    internal TimeSpan Next() => ExponentialBackoff.Delay(first, max, ++_failures) * (0.8 + (NextRandom(400) / 1000.0));
 }

@@ -86,6 +86,14 @@ public sealed record RaftLogClientOptions
     /// <summary>The clock for timeouts, backoff and timestamps.</summary>
     public TimeProvider TimeProvider { get; set; } = TimeProvider.System;
 
+    /// <summary>Returns a random number below its argument, for jitter and for the order of brokers.</summary>
+    internal Func<int, int> NextRandom { get; set; } = Random.Shared.Next;
+
+    /// <summary>
+    /// Opens a stream to a host and port, in place of a socket, TLS and a reader thread. Null except in a simulation.
+    /// </summary>
+    internal Func<string, int, Stream>? OpenStream { get; set; }
+
     /// <summary>
     /// Returns a broker-side timeout below the client's, because an error response is more informative than a client
     /// timeout.

@@ -12,7 +12,10 @@ internal sealed class RetryDeadline(string operation, TimeSpan limit, RaftLogCli
     private static readonly TimeSpan TimeoutMin = TimeSpan.FromMilliseconds(5);
 
     private readonly long _start = options.TimeProvider.GetTimestamp();
-    private readonly Backoff _backoff = new(options.RetryBackoff, options.RetryBackoffMax);
+    private readonly Backoff _backoff = new(options.RetryBackoff, options.RetryBackoffMax)
+    {
+        NextRandom = options.NextRandom,
+    };
     private (Problem Problem, TimeSpan At)? _previous;
 
     internal TimeSpan Elapsed => options.TimeProvider.GetElapsedTime(_start);

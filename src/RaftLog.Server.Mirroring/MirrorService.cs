@@ -49,7 +49,7 @@ internal sealed class MirrorService : IAsyncDisposable
         foreach (var (index, configured) in sources.Index())
         {
             var path = $"{MirrorSourceKeys.Name}.{index}";
-            var (options, watch) = SourceClientOptions.Of(configured, path, services.Time, services.Logger);
+            var (options, watch) = SourceClientOptions.Of(configured, path, services);
             var password = SecretFileChecks.OpenRegistryFiles(configured, path, services.Logger);
             var schemas = configured.SchemaRegistry.Url is null
                 ? null

@@ -34,6 +34,11 @@ internal sealed record MirrorServices
     /// <summary>The clock for times that are stored.</summary>
     public required TimeProvider Calendar { get; init; }
 
+    public required RandomSource Random { get; init; }
+
+    /// <summary>Null selects sockets.</summary>
+    public ISourceNetwork? Network { get; init; }
+
     public required ILogger Logger { get; init; }
 
     internal long NowMs => Calendar.GetUtcNow().ToUnixTimeMilliseconds();

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Configs;
 using RaftLog.PeerProtocol;
 using RaftLog.Replication;
+using RaftLog.Replication.Tiering;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Limits;
@@ -84,6 +85,8 @@ public sealed class BrokerDependencies
     /// <summary>Replaces the store that <c>tiering.url</c> names. Null opens that store.</summary>
     internal IObjectStore? ObjectStore { get; init; }
 
+    internal Func<RemoteStorageOptions, RemoteStorageOptions> TuneTiering { get; init; } = static options => options;
+
     internal TimeProvider EffectiveTime => Time ?? TimeProvider.System;
 
     internal NodeDependencies ForNode() =>
@@ -99,6 +102,7 @@ public sealed class BrokerDependencies
             TuneReplication,
             PoisonsPayloads,
             OpenDisk,
-            ObjectStore
+            ObjectStore,
+            TuneTiering
         );
 }

@@ -1,3 +1,4 @@
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Recovery;
 
 namespace RaftLog.Cli.Brokers;
@@ -49,7 +50,8 @@ internal sealed class MetadataRecover : Verb
                         MetadataRecovery.Recover(
                             StorageFolders.OpenDataDirectory(folder),
                             folder,
-                            TimeProvider.System.GetUtcNow()
+                            TimeProvider.System.GetUtcNow(),
+                            RandomSource.System
                         )
                     );
                     row.Add("term", term.Value);

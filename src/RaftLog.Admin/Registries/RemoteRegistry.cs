@@ -21,6 +21,8 @@ internal abstract class RemoteRegistry
 
     protected abstract CancellationToken Token { get; }
 
+    protected virtual TimeProvider Time => TimeProvider.System;
+
     internal static string PathOf(string subject) => $"subjects/{Uri.EscapeDataString(subject)}";
 
     /// <summary>Returns the path of <c>config</c> or <c>mode</c>, for a subject or for the whole registry.</summary>
@@ -41,7 +43,7 @@ internal abstract class RemoteRegistry
             catch (Exception e)
                 when (WaitsWhenThrottled && FailureOf(e) is { Status: 429 or 503 } && delay <= LastRetryDelay)
             {
-                await Task.Delay(delay, Token);
+                await Task.Delay(delay, Time, Token);
             }
         }
     }

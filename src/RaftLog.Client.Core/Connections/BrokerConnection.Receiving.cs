@@ -24,6 +24,15 @@ internal sealed partial class BrokerConnection
     private readonly ReaderThreadHandoff _handoff = new();
     private bool _isWatchdogArmed;
 
+    /// <summary>The watchdog monitors real threads, so it must not use a test clock.</summary>
+    private ITimer CreateWatchdog() =>
+        TimeProvider.System.CreateTimer(
+            static state => ((BrokerConnection)state!).OnWatchdog(),
+            this,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
+
     private void StartReceiving()
     {
         try
@@ -71,6 +80,24 @@ internal sealed partial class BrokerConnection
         catch (Exception e)
         {
             // Error boundary: this loop is not awaited, and pending calls would hang unless they are failed.
+            Close(ConnectionLost(e));
+        }
+    }
+
+    /// <summary>Reads a stream of <see cref="RaftLogClientOptions.OpenStream"/>, without a thread.</summary>
+    private async Task ReceiveAsync()
+    {
+        try
+        {
+            while (true)
+            {
+                var frame = await _frames.ReceiveAsync().ConfigureAwait(false);
+                Match(frame).OnResponse(frame).Continue(mayRunUserCode: false);
+            }
+        }
+        catch (Exception e)
+        {
+            // Error boundary, as in Receive.
             Close(ConnectionLost(e));
         }
     }

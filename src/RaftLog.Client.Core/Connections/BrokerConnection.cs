@@ -47,14 +47,7 @@ internal sealed partial class BrokerConnection : IDisposable
             Timeout.InfiniteTimeSpan,
             Timeout.InfiniteTimeSpan
         );
-
-        // The watchdog monitors real threads, so it must not use a test clock.
-        _watchdog = TimeProvider.System.CreateTimer(
-            static state => ((BrokerConnection)state!).OnWatchdog(),
-            this,
-            Timeout.InfiniteTimeSpan,
-            Timeout.InfiniteTimeSpan
-        );
+        _watchdog = CreateWatchdog();
     }
 
     /// <summary>False once the connection is closed and every call would fail.</summary>
@@ -87,7 +80,10 @@ internal sealed partial class BrokerConnection : IDisposable
 
         services.HasConnected = true;
         var connection = new BrokerConnection(stream, address, services);
-        connection.StartReceiving();
+        if (services.Options.OpenStream is null)
+            connection.StartReceiving();
+        else
+            _ = connection.ReceiveAsync();
         try
         {
             connection._versions = await connection.NegotiateAsync(ct).ConfigureAwait(false);
@@ -308,7 +304,7 @@ internal sealed partial class BrokerConnection : IDisposable
     private async Task AuthenticateAsync(CancellationToken ct)
     {
         // Reauthenticate late in the session, with jitter so that connections do not all do so at once.
-        var part = 0.8 + (0.1 * Random.Shared.NextDouble());
+        var part = 0.8 + (_services.Options.NextRandom(100) / 1000.0);
         var options = _services.Options;
         lock (_gate)
             _isAuthenticating = true;

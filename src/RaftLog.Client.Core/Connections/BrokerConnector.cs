@@ -27,6 +27,12 @@ internal static class BrokerConnector
         CancellationToken ct
     )
     {
+        if (options.OpenStream is { } open)
+        {
+            accepted();
+            return open(address.Host, address.Port);
+        }
+
         using var limit = new CancellationTokenSource(options.ConnectTimeout, options.TimeProvider);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
         Socket? socket = null;

@@ -24,9 +24,7 @@ internal sealed class FrameReceiver(Stream stream, PayloadPool pool)
     {
         while (_end - _start < sizeof(int))
             Fill();
-        var length = BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(_start));
-        if (length is < sizeof(int) or > FrameBytesMax)
-            throw InvalidFrame(length);
+        var length = ReadLength();
         _start += sizeof(int);
         var frame = pool.Rent(length);
         try
@@ -42,6 +40,21 @@ internal sealed class FrameReceiver(Stream stream, PayloadPool pool)
             frame.Release();
             throw;
         }
+    }
+
+    /// <summary>Like <see cref="Receive"/>, but does not read ahead. A stream uses only one of the two.</summary>
+    internal async Task<Payload> ReceiveAsync()
+    {
+        await stream.ReadExactlyAsync(_buffer.AsMemory(0, sizeof(int))).ConfigureAwait(false);
+        var frame = new byte[ReadLength()];
+        await stream.ReadExactlyAsync(frame).ConfigureAwait(false);
+        return pool.Copy(frame);
+    }
+
+    private int ReadLength()
+    {
+        var length = BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(_start));
+        return length is < sizeof(int) or > FrameBytesMax ? throw InvalidFrame(length) : length;
     }
 
     private static InvalidFrameException InvalidFrame(int length)

@@ -61,8 +61,7 @@ internal sealed class BrokerCalls(RaftLogClientOptions options, ConnectionSet co
     /// <summary>Returns the brokers to try, shuffled so that a frozen broker does not always come first.</summary>
     internal IEnumerable<BrokerAddress> Candidates(ClusterView view)
     {
-        var known = view.Brokers.Values.ToArray();
-        Random.Shared.Shuffle(known);
+        var known = view.Brokers.Values.OrderBy(_ => options.NextRandom(int.MaxValue)).ToArray();
         return known.Concat(_bootstrap).Distinct();
     }
 

@@ -3,7 +3,6 @@ using RaftLog.Azure;
 using RaftLog.Primitives;
 using RaftLog.Replication.Tiering;
 using RaftLog.S3;
-using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security;
 using RaftLog.Storage.Objects;
@@ -19,7 +18,7 @@ internal static class TieringSetup
     /// <exception cref="BrokerStartException">A key file or the CA file cannot be used.</exception>
     internal static RemoteStorage? Open(
         BrokerOptions options,
-        MemoryBudget memory,
+        Func<RemoteStorageOptions, RemoteStorageOptions> adjust,
         IObjectStore? replacement,
         TimeProvider time,
         ILoggerFactory loggers
@@ -36,7 +35,7 @@ internal static class TieringSetup
             ConcurrentUploads = tiering.ConcurrentUploads,
             CacheBytes = tiering.CacheSize,
         };
-        return new RemoteStorage(store, memory.Apply(limits), new NodeId(options.Node.Id), time, logger);
+        return new RemoteStorage(store, adjust(limits), new NodeId(options.Node.Id), time, logger);
     }
 
     private static IObjectStore OpenStore(StoreUrl url, TieringOptions tiering, ILogger logger)

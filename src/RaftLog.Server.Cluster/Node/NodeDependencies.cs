@@ -1,5 +1,6 @@
 using RaftLog.PeerProtocol;
 using RaftLog.Replication;
+using RaftLog.Replication.Tiering;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Storage.Disks;
@@ -20,5 +21,6 @@ internal sealed record NodeDependencies(
     Func<ReplicationOptions, ReplicationOptions> TuneReplication,
     bool PoisonsPayloads,
     Func<string, IDisk>? OpenDisk,
-    IObjectStore? ObjectStore
+    IObjectStore? ObjectStore,
+    Func<RemoteStorageOptions, RemoteStorageOptions> TuneTiering
 );

@@ -39,7 +39,7 @@ internal static class MetadataRecovery
     /// <returns>The term in which the metadata group continues.</returns>
     /// <exception cref="DataDirectoryException">The directory is in use, or its identity cannot be read.</exception>
     /// <exception cref="InvalidDataException">The metadata is empty or corrupt, or has no terms left.</exception>
-    internal static Term Recover(IDisk disk, string location, DateTimeOffset now)
+    internal static Term Recover(IDisk disk, string location, DateTimeOffset now, RandomSource random)
     {
         using var directory = DataDirectory.OpenExisting(disk, location);
         using var replica = Open(directory);
@@ -58,7 +58,7 @@ internal static class MetadataRecovery
 
         // Write the recovery marker first: it keeps the broker from starting on a half-written recovery.
         new RecoveryMarker(term, IsSurvivor: true).Write(disk);
-        replica.ContinueAlone(term, SkipCounters(copy.Image, now), now);
+        replica.ContinueAlone(term, SkipCounters(copy.Image, now, random), now);
         return term;
     }
 
@@ -134,7 +134,7 @@ internal static class MetadataRecovery
     /// Advances counters past any value that the lost entries could have used. The backup moves to a new folder,
     /// because the lost entries may have created topics and partitions in the old one.
     /// </summary>
-    private static ReadOnlySpan<byte> SkipCounters(MetadataImage image, DateTimeOffset now)
+    private static ReadOnlySpan<byte> SkipCounters(MetadataImage image, DateTimeOffset now, RandomSource random)
     {
         var output = new ArrayBufferWriter<byte>();
         MetadataRecordCodec.Write(
@@ -150,11 +150,7 @@ internal static class MetadataRecovery
                     ?
                     [
                         new BackupRecord(
-                            backup.ContinueIn(
-                                RenewedId(backup),
-                                RandomSource.System.NewGuid(),
-                                now.ToUnixTimeMilliseconds()
-                            )
+                            backup.ContinueIn(RenewedId(backup, random), random.NewGuid(), now.ToUnixTimeMilliseconds())
                         ),
                     ]
                     : Array.Empty<MetadataRecord>(),
@@ -163,6 +159,6 @@ internal static class MetadataRecovery
         return output.WrittenSpan;
     }
 
-    private static string RenewedId(BackupImage backup) =>
-        BackupPublisher.NewId(backup.Id.Split('.')[0], RandomSource.System.NewGuid());
+    private static string RenewedId(BackupImage backup, RandomSource random) =>
+        BackupPublisher.NewId(backup.Id.Split('.')[0], random.NewGuid());
 }

@@ -135,7 +135,7 @@ internal sealed class SchemaFollower(
     {
         try
         {
-            using var source = new SourceRegistry(options, password, ct);
+            using var source = new SourceRegistry(options, password, services, ct);
             return await source.ReadClusterIdAsync() == services.Cluster.ClusterId
                 ? [Problems.RegistryUnreadable("schemaRegistry.url leads to this cluster's own registry.")]
                 : await pass(source);

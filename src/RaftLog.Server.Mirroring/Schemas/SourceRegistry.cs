@@ -21,19 +21,27 @@ internal sealed class SourceRegistry : RemoteRegistry, IDisposable
     private readonly HttpClient _http;
 
     /// <exception cref="SourceRegistryException">The CA file is unusable.</exception>
-    internal SourceRegistry(MirrorSourceRegistryOptions options, ReloadedSecret? password, CancellationToken token)
+    internal SourceRegistry(
+        MirrorSourceRegistryOptions options,
+        ReloadedSecret? password,
+        MirrorServices services,
+        CancellationToken token
+    )
     {
         var url = new Uri($"{options.Url?.TrimEnd('/')}/");
         try
         {
-            _http = new(CredentialHandler.For(url, options.Ca, "schemaRegistry"));
+            _http = new(
+                services.Network?.CreateHttpHandler() ?? CredentialHandler.For(url, options.Ca, "schemaRegistry")
+            );
         }
         catch (TlsFileException e)
         {
             throw new SourceRegistryException(default, e.Message.Replace(".CaFile", ".ca", StringComparison.Ordinal));
         }
 
-        (_http.BaseAddress, _http.Timeout, Token) = (url, RequestTimeout, token);
+        (_http.BaseAddress, _http.Timeout, Token) = (url, Timeout.InfiniteTimeSpan, token);
+        Time = services.Time;
         _http.MaxResponseContentBufferSize = ResponseBytesMax;
         _http.DefaultRequestHeaders.Accept.Add(new("application/vnd.schemaregistry.v1+json"));
 
@@ -48,6 +56,8 @@ internal sealed class SourceRegistry : RemoteRegistry, IDisposable
 
     protected override CancellationToken Token { get; }
 
+    protected override TimeProvider Time { get; }
+
     public void Dispose() => _http.Dispose();
 
     internal override RegistryFailure? FailureOf(Exception exception) =>
@@ -56,9 +66,11 @@ internal sealed class SourceRegistry : RemoteRegistry, IDisposable
     protected override async Task<T> GetOnceAsync<T>(string path, Func<JsonElement, T> read)
     {
         var (url, status) = (new Uri(path, UriKind.Relative), 0);
+        using var timeout = new CancellationTokenSource(RequestTimeout, Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, Token);
         try
         {
-            using var response = await _http.GetAsync(url, Token);
+            using var response = await _http.GetAsync(url, either.Token);
             status = (int)response.StatusCode;
             var json = JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(Token));
             if (response.IsSuccessStatusCode)

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using RaftLog.Client;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security;
@@ -15,24 +14,24 @@ internal static class SourceClientOptions
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
 
     /// <param name="path">The item's key, for errors.</param>
-    /// <param name="logger">Logs reloads of the password.</param>
     /// <returns>The options, and the watch that keeps their password current until it is disposed.</returns>
     /// <exception cref="BrokerStartException">A file cannot be read.</exception>
     internal static (RaftLogClientOptions Options, IDisposable? Watch) Of(
         MirrorSourceOptions source,
         string path,
-        TimeProvider time,
-        ILogger logger
+        MirrorServices services
     )
     {
         var (tls, sasl) = (source.Tls, source.Sasl);
-        var secret = SecretFileChecks.OpenMirrorFiles(source, path, logger);
+        var secret = SecretFileChecks.OpenMirrorFiles(source, path, services.Logger);
         var options = new RaftLogClientOptions
         {
             BootstrapServers = source.BootstrapServers,
             ClientId = ClientId,
             CallTimeout = CallTimeout,
-            TimeProvider = time,
+            TimeProvider = services.Time,
+            NextRandom = services.Random.Next,
+            OpenStream = services.Network is { } network ? network.OpenStream : null,
             Tls = source.Security.IsEncrypted()
                 ? new()
                 {
@@ -46,7 +45,7 @@ internal static class SourceClientOptions
             return (options, null);
         var credentials = options.Sasl = SaslOf(sasl);
         SetSecret();
-        return (options, secret.Watch(time, SetSecret));
+        return (options, secret.Watch(services.Time, SetSecret));
 
         void SetSecret()
         {

@@ -50,6 +50,9 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     private MirrorService? _mirrors;
     private ClockComparison? _clocks;
 
+    /// <inheritdoc cref="MirrorServices.Network"/>
+    internal ISourceNetwork? SourceNetwork { get; init; }
+
     /// <summary>The schema registry's port; null if it is disabled.</summary>
     internal RegistryListener? Registry { get; init; }
 
@@ -387,6 +390,8 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             PlacementLimits = node.PlacementLimits,
             Time = node.Time,
             Calendar = node.Calendar,
+            Random = node.Random,
+            Network = SourceNetwork,
             Logger = loggers.CreateLogger(MirrorLog.Category),
         };
         var mirrors = new MirrorService(node.Options.MirrorSources, groups, shares, node.PeerCalls, services);

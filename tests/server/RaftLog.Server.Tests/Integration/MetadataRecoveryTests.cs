@@ -1,6 +1,7 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Recovery;
 using RaftLog.Simulation;
 using RaftLog.Storage.Node;
@@ -252,7 +253,7 @@ public sealed class MetadataRecoveryTests
         Assert.True(restarted[1].Member.Metadata.IsController);
 
         static Term Recover(SimulatedDisk disk) =>
-            MetadataRecovery.Recover(disk, "crashed", TimeProvider.System.GetUtcNow());
+            MetadataRecovery.Recover(disk, "crashed", TimeProvider.System.GetUtcNow(), RandomSource.System);
     }
 
     /// <summary>Every seed has the one record of <c>orders</c>.</summary>

@@ -4,6 +4,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Recovery;
 using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 using RaftLog.Simulation;
@@ -42,7 +43,8 @@ internal sealed class RecoveryScenario : IAsyncDisposable
 
     internal MetadataCopy Inspect(int id) => MetadataRecovery.Inspect(Disk(id), $"node-{id}");
 
-    internal Term Recover(int id) => MetadataRecovery.Recover(Disk(id), $"node-{id}", TimeProvider.System.GetUtcNow());
+    internal Term Recover(int id) =>
+        MetadataRecovery.Recover(Disk(id), $"node-{id}", TimeProvider.System.GetUtcNow(), RandomSource.System);
 
     internal IReadOnlyList<string> Quarantined(int id) => Disk(id).ListDirectories("quarantine");
 
