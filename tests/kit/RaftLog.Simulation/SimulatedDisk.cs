@@ -38,6 +38,9 @@ public sealed class SimulatedDisk : IDisk
     /// </summary>
     public long? CapacityBytes { get; set; }
 
+    /// <summary>The space that other programs use on the volume.</summary>
+    public long ForeignBytes { get; set; }
+
     /// <summary>True to report zero free and total bytes, as ramfs does.</summary>
     public bool ReportsNoSize { get; init; }
 
@@ -141,6 +144,7 @@ public sealed class SimulatedDisk : IDisk
             return new SimulatedDisk(_random.Clone(), _tree.Clone())
             {
                 CapacityBytes = CapacityBytes,
+                ForeignBytes = ForeignBytes,
                 Counters = Counters.Clone(),
                 _filesMade = _filesMade,
                 _madeAt = _madeAt,
@@ -350,7 +354,7 @@ public sealed class SimulatedDisk : IDisk
     /// <inheritdoc/>
     public DiskSpace GetSpace() =>
         ReportsNoSize ? default
-        : CapacityBytes is { } capacity ? new(Math.Max(0, capacity - UsedBytes), capacity)
+        : CapacityBytes is { } capacity ? new(Math.Max(0, capacity - ForeignBytes - UsedBytes), capacity)
         : Roomy;
 
     internal int Read(SimulatedDiskFile handle, Span<byte> buffer, long position)
@@ -523,7 +527,7 @@ public sealed class SimulatedDisk : IDisk
         var length = handle.File.Current.Length;
         if (CapacityBytes is not { } capacity || wanted <= length)
             return long.MaxValue;
-        return length + Math.Max(0, capacity - UsedBytes);
+        return length + Math.Max(0, capacity - ForeignBytes - UsedBytes);
     }
 
     private DiskException Full(SimulatedDiskFile handle)

@@ -8,9 +8,6 @@ namespace RaftLog.BugBank;
 /// </summary>
 public static partial class Bank
 {
-    /// <summary>The <see cref="PlantedBug.Model"/> of the bugs that the cluster simulator finds.</summary>
-    public const string WholeBrokers = "brokers";
-
     private const string Folder = "tests/simulation/RaftLog.BugBank/Bugs/";
 
     /// <summary>All bugs embedded in this assembly.</summary>
@@ -61,7 +58,7 @@ public static partial class Bank
             Seed = SeedNumber().Match(foundBy) is { Success: true } seed
                 ? ulong.Parse(seed.Groups[1].Value, CultureInfo.InvariantCulture)
                 : 0,
-            Model = Array.Find<string>(["backups", "branches", WholeBrokers], name =>
+            Model = Array.Find<string>(["brokers", "elections", "restores", "promotions", "backups"], name =>
                 foundBy.Contains($" in `{name}`", StringComparison.Ordinal)
             ),
             ChaosSuite = SuiteCommand().Match(foundBy) is { Success: true } suite ? suite.Groups[1].Value : null,

@@ -12,7 +12,7 @@ public sealed record PlantedBug(string Name, string Mistake, string? FoundBy, IR
     /// <summary>The last seed that found the bug, as an example of a run that exposes it; 0 if none.</summary>
     public ulong Seed { get; init; }
 
-    /// <summary>The simulator's command that finds the bug, such as <c>backups</c>; null for ordinary seeds.</summary>
+    /// <summary>The cluster simulator's model that finds the bug; null for all other bugs.</summary>
     public string? Model { get; init; }
 
     /// <summary>The name and arguments of the chaos suite that finds the bug; null if the bank names none.</summary>

@@ -1,6 +1,5 @@
 #if RAFTLOG_BUGBANK
 using RaftLog.BugBank;
-using RaftLog.ClusterSimulator.Seeds;
 
 namespace RaftLog.ClusterSimulator;
 
@@ -13,7 +12,7 @@ internal static class BugSearch
     internal static async Task<int> RunAsync(string[] names)
     {
         if (names.Length == 0)
-            names = [.. Bank.Bugs.Where(static bug => bug.Model == Bank.WholeBrokers).Select(static bug => bug.Name)];
+            names = [.. Bank.Bugs.Where(static bug => bug.Model is not null).Select(static bug => bug.Name)];
         var missed = 0;
         foreach (var name in names)
         {
@@ -32,14 +31,18 @@ internal static class BugSearch
 
     private static async Task<string?> FindAsync(string name)
     {
+        var model = Model.All.FirstOrDefault(
+            each => Bank.Bugs.Any(bug => bug.Name == name && bug.Model == each.Name),
+            Model.All[0]
+        );
         var flag = typeof(Bugs).GetField(name);
         for (var seed = 1UL; flag is not null && seed <= SeedsMax; seed++)
         {
             flag.SetValue(null, true);
-            var violation = (await SeedRun.RunAsync(seed)).Violation;
+            var violation = (await model.RunAsync(seed)).Violation;
             flag.SetValue(null, false);
-            if (violation is not null && (await SeedRun.RunAsync(seed)).Violation is null)
-                return $"- Found by: `{violation.Claim}` in `{Bank.WholeBrokers}`, seed {seed}";
+            if (violation is not null && (await model.RunAsync(seed)).Violation is null)
+                return $"{violation.Detail}\n- Found by: `{violation.Claim}` in `{model.Name}`, seed {seed}";
         }
 
         return null;

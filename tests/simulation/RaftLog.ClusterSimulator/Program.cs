@@ -1,20 +1,23 @@
 using System.Globalization;
+using RaftLog.ClusterSimulator;
 using RaftLog.ClusterSimulator.Runtime;
-using RaftLog.ClusterSimulator.Seeds;
 
 // Simulates clusters of real brokers. See docs/internals/testing/cluster-simulator.md.
 #if RAFTLOG_BUGBANK
 if (args is ["bugbank", .. var bugs])
-    return await RaftLog.ClusterSimulator.BugSearch.RunAsync(bugs);
+    return await BugSearch.RunAsync(bugs);
 #endif
+var model = Model.All.FirstOrDefault(each => args.Contains(each.Name), Model.All[0]);
 var flags = args.Where(static arg => arg is "--trace" or "--replay").ToList();
 if (
-    args.Except(flags).ToList() is not ["--seed" or "--seeds", var range]
+    args.Except([.. flags, model.Name]).ToList() is not ["--seed" or "--seeds", var range]
     || !ulong.TryParse(range.Split("..")[0], CultureInfo.InvariantCulture, out var first)
     || !ulong.TryParse(range.Split("..")[^1], CultureInfo.InvariantCulture, out var last)
 )
 {
-    Console.Error.WriteLine("usage: (--seeds A..B | --seed S) [--trace] [--replay]");
+    Console.Error.WriteLine(
+        $"usage: [{string.Join('|', Model.All.Select(static each => each.Name))}] (--seeds A..B | --seed S) [--trace] [--replay]"
+    );
     return 2;
 }
 
@@ -23,12 +26,12 @@ var (seed, hash) = (first, 0UL);
 AppDomain.CurrentDomain.UnhandledException += (_, _) => Console.WriteLine($"FAIL --seed {seed}: the process crashes");
 for (; seed <= last; seed++)
 {
-    var run = await SeedRun.RunAsync(seed, flags.Contains("--trace") ? Console.Out : null);
+    var run = await model.RunAsync(seed, flags.Contains("--trace") ? Console.Out : null);
     var violation = run.Violation;
-    if (flags.Contains("--replay") && (await SeedRun.RunAsync(seed)).World.TraceHash != run.World.TraceHash)
+    if (flags.Contains("--replay") && (await model.RunAsync(seed)).World.TraceHash != run.World.TraceHash)
         violation ??= new Violation("RunsAreDeterministic", "the second run has another trace");
     if (violation is not null)
-        Console.WriteLine($"FAIL --seed {seed} ({run.Swarm}): {violation}");
+        Console.WriteLine($"FAIL {model.Name} --seed {seed}: {violation}");
     foreach (var fault in run.World.OpenFaults)
         Console.WriteLine($"open fault {fault}: --seed {seed}");
     foreach (var (step, count) in run.World.Counts)

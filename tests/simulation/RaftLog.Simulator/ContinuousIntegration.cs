@@ -13,7 +13,6 @@ internal sealed class ContinuousIntegration
 {
     private const long EventsPerSeed = 20_000;
     private const int LivenessSeeds = 100;
-    private const int ModelSeeds = 30;
     private const int Replays = 20;
     private const long EventsPerReplay = 2000;
 
@@ -36,8 +35,6 @@ internal sealed class ContinuousIntegration
         run.RepeatRegressionSeeds();
         run.Seeds(arguments, first);
         run.ReplaySeeds(arguments, first);
-        run.Model(ModelRun.Backups, RegressionSeeds.Backups, arguments, first);
-        run.Model(ModelRun.Branches, RegressionSeeds.Branches, arguments, first);
         run.SearchScope(arguments);
         var (isGood, summary) = ScopeRun.SearchElections(arguments);
         run.Check("elections", isGood, summary);
@@ -125,16 +122,6 @@ internal sealed class ContinuousIntegration
         List<ulong> seeds = [.. RegressionSeeds.Replays, .. ReplayRun.Range(first, Replays)];
         var failed = ReplayRun.Run(seeds, EventsPerReplay, arguments.Threads);
         Check("replays", failed == 0, $"{seeds.Count - failed} of {seeds.Count} seeds have equal traces");
-    }
-
-    private void Model(ModelRun model, IEnumerable<ulong> regressions, Arguments arguments, ulong first)
-    {
-        List<ulong> seeds = [.. regressions, .. ReplayRun.Range(first, ModelSeeds)];
-        var (_, failures) = model.Run(seeds, arguments.Threads);
-        model.PrintFailures(failures);
-        Check(model.Command, failures.Count == 0, $"{seeds.Count} seeds, {failures.Count} violations");
-        var isRepeated = model.RunSeed(first, null).TraceHash == model.RunSeed(first, null).TraceHash;
-        Check($"{model.Command} replay", isRepeated, $"two runs of seed {first} must have equal traces");
     }
 
     private void SearchScope(Arguments arguments)

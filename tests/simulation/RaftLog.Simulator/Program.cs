@@ -9,8 +9,6 @@ try
         ["replay", .. var rest] => ReplayRun.Run(Arguments.Parse(rest)),
         ["shares", .. var rest] => FeatureRun.Shares(Arguments.Parse(rest)),
         ["disks", .. var rest] => FeatureRun.FullDisks(Arguments.Parse(rest)),
-        ["backups", .. var rest] => ModelRun.Backups.Run(Arguments.Parse(rest)),
-        ["branches", .. var rest] => ModelRun.Branches.Run(Arguments.Parse(rest)),
         ["scope", .. var rest] => ScopeRun.Run(Arguments.Parse(rest)),
         ["elections", .. var rest] => ScopeRun.RunElections(Arguments.Parse(rest)),
         ["bugbank", .. var rest] => BugBankRun.Run(rest),

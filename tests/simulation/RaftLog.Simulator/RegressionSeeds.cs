@@ -104,38 +104,6 @@ internal static class RegressionSeeds
         (8318805647000395, 20_000),
     ];
 
-    /// <summary>Seeds of the <c>branches</c> command.</summary>
-    internal static IReadOnlyList<ulong> Branches { get; } =
-    [
-        // A restore gives a queue the state of a manifest whose records an unclean election has lost.
-        743155945,
-        // A coordinator that knows a topic's deletion, but not its restore, reports that the group has no offset.
-        904892479,
-    ];
-
-    /// <summary>Seeds of the <c>backups</c> command.</summary>
-    internal static IReadOnlyList<ulong> Backups { get; } =
-    [
-        // After a rollback and a take-over, the abandoned history's higher terms are never swept.
-        13,
-        // A rollback refills a folder that the operator has deleted, with names that sort before the deleted ones.
-        785,
-        // A skipped object has a corrupt footer, so the leader keeps its term.
-        734989,
-        // A cluster has deleted all of its topics, and is told to restore the backup that they came from.
-        94262245,
-        // Two lost objects start at one offset, and their gaps got one name.
-        94262370,
-        // A restore reads a retired folder while its new owner sweeps it.
-        94263080,
-        // A cluster leaves its folder during an outage, so that the bucket does not show its need for that folder.
-        633304275,
-        // A cluster leaves its folder while its garbage is collected.
-        633304718,
-        // A read just after an outage gets the failure that the broker has cached.
-        964887598,
-    ];
-
     /// <summary>Seeds whose two runs once differed.</summary>
     internal static IReadOnlyList<ulong> Replays { get; } =
     [

@@ -32,7 +32,7 @@ internal sealed class BrokerLog(World world, SimulatedProcess process, int broke
             return;
         world.Mix(eventId.Id);
         world.Trace?.WriteLine($"{world.Now.TotalSeconds, 9:F4} broker {broker} logs: {formatter(state, exception)}");
-        if (logLevel >= LogLevel.Error && exception is not (null or DiskException))
+        if (logLevel >= LogLevel.Error && exception?.GetBaseException() is not (null or DiskException))
             world.Fail("NothingThrows", $"broker {broker} logs: {formatter(state, exception)} {exception}");
     }
 }

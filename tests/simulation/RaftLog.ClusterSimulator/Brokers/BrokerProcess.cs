@@ -33,10 +33,15 @@ internal sealed class BrokerProcess
             FormatLevelMax = cluster.FormatLevelMax,
             Sessions = cluster.Sessions,
             ObjectStore = cluster.OpenStore?.Invoke(Time),
+            TuneTiering = cluster.TuneTiering,
             OpenDisk = _ => disk,
             StartDiskThreads = () => new SimulatedDiskThreads(Time, machine.NextDiskLatency),
             OpenPeerNetwork = OpenNetwork,
-            OpenEndpoints = loggers => Endpoints = new SimulatedEndpoints(options, Time, loggers),
+            OpenEndpoints = loggers =>
+                Endpoints = new SimulatedEndpoints(options, Time, loggers)
+                {
+                    SourceNetwork = cluster.OpenSourceNetwork?.Invoke(Time),
+                },
             TuneLimits = static _ => Limits,
 
             // Some jobs block until a pump has run, so a pump must not wait for the only thread.

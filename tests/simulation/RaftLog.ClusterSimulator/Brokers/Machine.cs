@@ -70,10 +70,10 @@ internal sealed class Machine(SimulatedCluster cluster, int id)
     }
 
     /// <summary>Kills the broker, and installs an empty disk.</summary>
-    internal void ReplaceDisk()
+    internal void ReplaceDisk(SimulatedDisk? with = null)
     {
         Kill();
-        Disk = new SimulatedDisk(_world.Random.NextUInt64());
+        Disk = with ?? new SimulatedDisk(_world.Random.NextUInt64());
     }
 
     /// <summary>SIGSTOP, and SIGCONT after <paramref name="duration"/>.</summary>

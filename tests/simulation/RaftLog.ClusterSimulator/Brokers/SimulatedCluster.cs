@@ -1,8 +1,10 @@
 using RaftLog.ClusterSimulator.Runtime;
 using RaftLog.Configs;
+using RaftLog.Replication.Tiering;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Configuration;
+using RaftLog.Server.Mirroring;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.ClusterSimulator.Brokers;
@@ -40,7 +42,15 @@ internal sealed class SimulatedCluster
     /// <summary>Connects a process to the store that <c>tiering.url</c> names.</summary>
     internal Func<SimulatedProcess, IObjectStore>? OpenStore { get; init; }
 
-    internal IReadOnlyList<Machine> Machines => [.. _machines.Values];
+    internal Func<RemoteStorageOptions, RemoteStorageOptions> TuneTiering { get; init; } = static options => options;
+
+    /// <summary>Connects a process to the cluster that <c>mirrorSources</c> names.</summary>
+    internal Func<SimulatedProcess, ISourceNetwork>? OpenSourceNetwork { get; init; }
+
+    /// <summary>The ids of the machines that have left the cluster permanently.</summary>
+    internal HashSet<int> Removed { get; } = [];
+
+    internal IReadOnlyList<Machine> Machines => [.. _machines.Values.Where(each => !Removed.Contains(each.Id))];
 
     /// <summary>Adds the machine if it is new.</summary>
     internal Machine this[int id] =>

@@ -11,6 +11,7 @@ using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
 using RaftLog.Server.KafkaApi.Connections;
+using RaftLog.Server.Mirroring;
 
 namespace RaftLog.ClusterSimulator.Brokers;
 
@@ -32,7 +33,14 @@ internal sealed class SimulatedEndpoints : IUnboundEndpoints
         var logger = loggers.CreateLogger("RaftLog.Server");
         (_options, _access) = (options, new AdminAccess(token: null, tls: null, process, logger));
         _api = new ApiEndpoint(new ApiAccessControl(options, _access), logger);
+        if (options.SchemaRegistry.Port is { } port)
+            Registry = new RegistryListener(options, options.Listeners[0], port, tls: null, sasl: null);
     }
+
+    internal ISourceNetwork? SourceNetwork { get; init; }
+
+    /// <summary>Null without <c>schemaRegistry.port</c>.</summary>
+    internal RegistryListener? Registry { get; }
 
     internal bool IsListening { get; private set; }
 
@@ -50,7 +58,11 @@ internal sealed class SimulatedEndpoints : IUnboundEndpoints
                 Advertised = [new BrokerEndpoint(listener, $"broker-{_options.Node.Id}", KafkaPort, "PLAINTEXT")],
                 Peer = network is null ? null : PeerListener.AdvertisedOf(_options, PeerListener.PortOf(_options)),
                 SocketBlocks = new SocketBlockPool(),
-                Composition = new BrokerComposition(requestFaults: null, () => _isOpen.Task.IsCompletedSuccessfully),
+                Composition = new BrokerComposition(requestFaults: null, () => _isOpen.Task.IsCompletedSuccessfully)
+                {
+                    Registry = Registry,
+                    SourceNetwork = SourceNetwork,
+                },
                 AdminAccess = _access,
                 Api = _api,
             }

@@ -1,13 +1,16 @@
 using RaftLog.ClusterSimulator.Clients;
 using RaftLog.ClusterSimulator.Runtime;
+using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.ClusterSimulator.Claims;
 
 /// <summary>Checks the promises of groups: at-least-once delivery, and durable commits.</summary>
-internal sealed class GroupLedger(World world, UncleanElections elections)
+internal sealed class GroupLedger(World world, Losses losses)
 {
     private readonly Dictionary<(string Group, TopicPartition Partition), List<Commit>> _commits = [];
     private readonly HashSet<(string Group, string Value)> _delivered = [];
+    private readonly HashSet<(string Group, string Value)> _lostOutputs = [];
+    private readonly List<Fetch> _fetches = [];
 
     internal void Delivered(string group, List<Record> records) =>
         records.ForEach(record => _delivered.Add((group, record.Value)));
@@ -15,6 +18,11 @@ internal sealed class GroupLedger(World world, UncleanElections elections)
     /// <summary>Returns the records that the group has not received yet.</summary>
     internal IEnumerable<Record> Undelivered(string group, IEnumerable<Record> records) =>
         records.Where(record => !_delivered.Contains((group, record.Value)));
+
+    /// <summary>Notes that the outputs of everything that a group has received so far may be lost.</summary>
+    internal void LoseOutputs(string group) => _lostOutputs.UnionWith(_delivered.Where(each => each.Group == group));
+
+    internal bool MayLackOutput(string group, Record input) => _lostOutputs.Contains((group, input.Value));
 
     internal Commit Committing(string group, TopicPartition partition, long offset, bool isAfterRemoval)
     {
@@ -30,22 +38,44 @@ internal sealed class GroupLedger(World world, UncleanElections elections)
             .GetValueOrDefault((group, record.Partition), [])
             .Exists(commit => commit.IsAfterRemoval && commit.Offset > record.Offset);
 
-    /// <summary>The offset must be that of a commit that no acknowledged commit has followed.</summary>
-    internal void Fetched(string group, TopicPartition partition, long offset, TimeSpan sentAt)
+    internal void Fetched(string group, TopicPartition partition, long offset, TimeSpan sentAt) =>
+        _fetches.Add(new(group, partition, offset, sentAt, world.Now));
+
+    /// <summary>Runs at the end, because a fetch can see a loss before the operator does.</summary>
+    internal void CheckFetches() => _fetches.ForEach(Check);
+
+    /// <summary>
+    /// The offset must be that of a commit that no acknowledged commit has followed. An election moves it back only as far
+    /// as records are lost.
+    /// </summary>
+    private void Check(Fetch fetch)
     {
-        if (elections.Any || !_commits.TryGetValue((group, partition), out var commits))
-            return;
+        var commits = _commits
+            .GetValueOrDefault((fetch.Group, fetch.Partition), [])
+            .FindAll(commit => commit.SentAt <= fetch.At);
         if (
-            commits.Where(commit => commit.AcknowledgedAt < sentAt).MaxBy(static commit => commit.SentAt)
-            is not { } latest
+            commits.FindLast(commit => commit.AcknowledgedAt < fetch.SentAt) is not { } latest
+            || losses
+                .Of(TopicNames.ConsumerOffsets)
+                .Any(loss => loss.BegunAt <= fetch.At && loss.SettledAt >= latest.SentAt)
         )
             return;
-        if (!commits.Exists(commit => commit.Offset == offset && !(commit.AcknowledgedAt < latest.SentAt)))
+        var offsets = commits
+            .Where(commit => !(commit.AcknowledgedAt < latest.SentAt))
+            .Select(static commit => commit.Offset);
+        var rewinds = losses
+            .Of(fetch.Partition)
+            .Where(loss => loss.BegunAt <= fetch.At)
+            .Select(static loss => loss.IsElection ? loss.From : PartitionReader.Latest)
+            .ToList();
+        if (rewinds.Count == 0 ? !offsets.Contains(fetch.Offset) : fetch.Offset < offsets.Concat(rewinds).Min())
             world.Fail(
                 "AcknowledgedCommitsSurvive",
-                $"{group} committed {latest.Offset} for {partition}, and then fetched {offset}"
+                $"{fetch.Group} committed {latest.Offset} for {fetch.Partition}, and fetched {fetch.Offset} at {fetch.At.TotalSeconds:F4}"
             );
     }
+
+    private sealed record Fetch(string Group, TopicPartition Partition, long Offset, TimeSpan SentAt, TimeSpan At);
 
     /// <summary>A commit is <c>IsAfterRemoval</c> if its member knew that it was no longer in the group.</summary>
     internal sealed record Commit(long Offset, TimeSpan SentAt, bool IsAfterRemoval)

@@ -10,14 +10,15 @@ internal sealed class Ledger
 
     internal Ledger(World world)
     {
-        (_world, Elections) = (world, new UncleanElections(world));
-        Records = new RecordLedger(world, Elections);
-        Transactions = new TransactionLedger(world, Elections);
-        Groups = new GroupLedger(world, Elections);
-        Queue = new QueueLedger(world, Elections);
+        (_world, Losses) = (world, new Losses(world));
+        Records = new RecordLedger(world, Losses);
+        Transactions = new TransactionLedger(world, Losses);
+        Groups = new GroupLedger(world, Losses);
+        Queue = new QueueLedger(world, Losses);
+        Schemas = new SchemaLedger(world, Losses);
     }
 
-    internal UncleanElections Elections { get; }
+    internal Losses Losses { get; }
 
     internal RecordLedger Records { get; }
 
@@ -26,6 +27,11 @@ internal sealed class Ledger
     internal GroupLedger Groups { get; }
 
     internal QueueLedger Queue { get; }
+
+    internal SchemaLedger Schemas { get; }
+
+    /// <summary>The values of the records that the operator has deleted.</summary>
+    internal HashSet<string> Trimmed { get; } = [];
 
     /// <summary>Fails the run if a valid request got an error that a real client treats as fatal.</summary>
     internal void Expect(KafkaClient client, IWireMessage? response)

@@ -18,7 +18,7 @@ internal static class OpenFaults
     internal const string CoordinatorElectionBlocksGroup = "coordinator-election-blocks-group";
 
     /// <summary>
-    /// After an unclean election, a removed member commits its old position, and the group skips records.
+    /// After an election or a restore, a removed member commits its old position, and the group skips records.
     /// </summary>
     internal const string RemovedMemberCommitsOldOffset = "removed-member-commits-old-offset";
 }

@@ -6,6 +6,8 @@ internal static class Topics
     /// <summary>The producers write here, and every group reads it.</summary>
     internal const string Events = "events";
 
-    /// <summary>The output of the exactly-once processor.</summary>
+    /// <summary>The output of the groups.</summary>
     internal const string Results = "results";
+
+    internal const string DeadLetters = "dlq.Queue";
 }

@@ -23,29 +23,18 @@ internal sealed class Transaction(string transactionalId, TimeSpan begunAt, ILoo
 
     internal TransactionOutcome Outcome { get; set; }
 
+    internal TimeSpan? EndRequestedAt { get; set; }
+
+    internal TimeSpan? CommittedAt { get; set; }
+
     public override string ToString() => $"the transaction that {transactionalId} began at {begunAt.TotalSeconds:F4}";
 }
 
 /// <summary>Checks the promises of transactions.</summary>
-internal sealed class TransactionLedger(World world, UncleanElections elections)
+internal sealed class TransactionLedger(World world, Losses losses)
 {
-    private const char Separator = '>';
-
     private readonly List<Transaction> _transactions = [];
     private readonly Dictionary<string, Transaction> _byValue = [];
-
-    /// <summary>Returns the processor's output. Each attempt writes a different value.</summary>
-    internal static string OutputOf(string input, string attempt) => $"{input}{Separator}{attempt}";
-
-    /// <summary>Describes an input that has no output or several. Returns null if there is none.</summary>
-    internal static string? FindMismatch(List<Record> inputs, List<Record> outputs)
-    {
-        var byInput = outputs.ToLookup(static output => output.Value.Split(Separator)[0]);
-        return inputs
-            .Where(input => byInput[input.Value].Count() != 1)
-            .Select(input => $"{input} has the outputs [{string.Join(", ", byInput[input.Value])}]")
-            .FirstOrDefault();
-    }
 
     internal Transaction Begin(string transactionalId, ILookup<TopicPartition, string> records)
     {
@@ -75,7 +64,11 @@ internal sealed class TransactionLedger(World world, UncleanElections elections)
             var isCommitted =
                 transaction.Outcome == TransactionOutcome.Committed
                 || transaction.Records.Any(values => values.Any(visible.Contains));
-            foreach (var values in transaction.Records.Where(values => isCommitted && !values.All(visible.Contains)))
+            foreach (
+                var values in transaction.Records.Where(values =>
+                    isCommitted && !values.All(value => visible.Contains(value) || log.Trimmed.Contains(value))
+                )
+            )
                 CheckHidden(transaction, values.Key, isStored: values.All(stored.Contains));
         }
     }
@@ -83,10 +76,20 @@ internal sealed class TransactionLedger(World world, UncleanElections elections)
     /// <summary>Checks a partition in which a committed transaction is not completely visible.</summary>
     private void CheckHidden(Transaction transaction, TopicPartition partition, bool isStored)
     {
-        var hadElection = elections.Affected(partition, transaction.BegunAt);
+        var undoing = losses
+            .Of(partition)
+            .Where(loss => loss.MayUndo(transaction.BegunAt, transaction.CommittedAt))
+            .ToList();
+
+        // Once the coordinator knows of an election, it must reject the commit.
+        var hadElection = undoing.Exists(loss => loss.IsElection && transaction.EndRequestedAt <= loss.SettledAt);
 
         // An election may lose records or the coordinator's decision. The record ledger checks the first case.
-        if ((hadElection && !isStored) || elections.Affected(TopicNames.TransactionState))
+        if (
+            undoing.Exists(static loss => !loss.IsElection)
+            || (hadElection && !isStored)
+            || losses.WasElected(TopicNames.TransactionState)
+        )
             return;
         var violation = new Violation(
             "TransactionsAreAtomic",

@@ -1,46 +1,38 @@
 using System.Globalization;
-using System.Net;
-using System.Text.Json;
 using System.Text.RegularExpressions;
-using Microsoft.AspNetCore.Http;
-using RaftLog.Admin.Models;
 
 namespace RaftLog.ClusterSimulator.Clients;
 
-/// <summary>
-/// The operator's tool: sends Kafka's admin requests, and calls the admin API without HTTP in between.
-/// </summary>
+/// <summary>Sends the operator's Kafka requests.</summary>
 internal sealed partial class AdminClient(KafkaClient client)
 {
     private const int TimeoutMs = 5000;
 
     internal KafkaClient Client => client;
 
-    /// <summary>Returns what <c>raftlog cluster health</c> shows; null if the asked broker does not respond.</summary>
-    internal async Task<Overview?> GetOverviewAsync()
-    {
-        if (client.World.Pick(client.Cluster.Machines) is not { IsReady: true, Process.Endpoints: { } endpoints })
-            return null;
-        var body = new MemoryStream();
-        var context = new DefaultHttpContext();
-        (context.Request.Method, context.Request.Path) = (HttpMethods.Get, "/api/v1/overview");
-        (context.Request.Host, context.Connection.RemoteIpAddress) = (new("localhost"), IPAddress.Loopback);
-        context.Response.Body = body;
-        var served = endpoints.ServeAsync(context);
-        await Task.WhenAny(served, client.Time.DelayAsync(client.RequestTimeout));
-        return served.IsCompleted && context.Response.StatusCode == StatusCodes.Status200OK
-            ? JsonSerializer.Deserialize(body.ToArray(), ApiJson.Default.Overview)
-            : null;
-    }
+    internal AdminApiClient Api { get; } = new(client);
 
     /// <summary>The result is TOPIC_ALREADY_EXISTS also if an attempt without a response has succeeded.</summary>
-    internal async Task<ErrorCode> CreateTopicAsync(string name, int partitions, int replicas)
+    internal async Task<ErrorCode> CreateTopicAsync(
+        string name,
+        int partitions,
+        int replicas,
+        params IEnumerable<(string Name, string Value)> configs
+    )
     {
         CreateTopicsRequest.CreatableTopic topic = new()
         {
             Name = name,
             NumPartitions = partitions,
             ReplicationFactor = (short)replicas,
+            Configs =
+            [
+                .. configs.Select(static each => new CreateTopicsRequest.CreatableTopicConfig
+                {
+                    Name = each.Name,
+                    Value = each.Value,
+                }),
+            ],
         };
         return (
             await client.CallAnyAsync<CreateTopicsResponse>(
@@ -83,6 +75,67 @@ internal sealed partial class AdminClient(KafkaClient client)
             Topics = [new() { Name = topic, Partitions = [.. offsets] }],
         };
         return client.CallAsync<OffsetCommitResponse>(Coordinator.OfGroup(group), request, 8);
+    }
+
+    internal Task<AlterShareGroupOffsetsResponse> SeekQueueToStartAsync(string group, string topic, int partitions)
+    {
+        var offsets = Enumerable
+            .Range(0, partitions)
+            .Select(static index => new AlterShareGroupOffsetsRequest.Partition { PartitionIndex = index });
+        var request = new AlterShareGroupOffsetsRequest
+        {
+            GroupId = group,
+            Topics = [new() { TopicName = topic, Partitions = [.. offsets] }],
+        };
+        return client.CallAsync<AlterShareGroupOffsetsResponse>(Coordinator.OfGroup(group), request, 0);
+    }
+
+    internal async Task<OffsetFetchResponse.Partition> FetchOffsetAsync(string group, TopicPartition partition)
+    {
+        var request = new OffsetFetchRequest
+        {
+            GroupId = group,
+            Topics = [new() { Name = partition.Topic, PartitionIndexes = [partition.Partition] }],
+        };
+        return (await client.CallAsync<OffsetFetchResponse>(Coordinator.OfGroup(group), request, 7))
+            .Topics[0]
+            .Partitions[0];
+    }
+
+    internal async Task<long> FetchQueueStartAsync(string group, TopicPartition partition)
+    {
+        var request = new DescribeShareGroupOffsetsRequest
+        {
+            Groups =
+            [
+                new()
+                {
+                    GroupId = group,
+                    Topics = [new() { TopicName = partition.Topic, Partitions = [partition.Partition] }],
+                },
+            ],
+        };
+        var response = await client.CallAsync<DescribeShareGroupOffsetsResponse>(
+            Coordinator.OfGroup(group),
+            request,
+            0
+        );
+        return response.Groups[0].Topics is [var topic] ? topic.Partitions[0].StartOffset : -1;
+    }
+
+    internal Task<DeleteRecordsResponse> TrimAsync(TopicPartition partition, long before)
+    {
+        DeleteRecordsRequest.DeleteRecordsPartition row = new()
+        {
+            PartitionIndex = partition.Partition,
+            Offset = before,
+        };
+        var request = new DeleteRecordsRequest
+        {
+            TimeoutMs = TimeoutMs,
+            Topics = [new() { Name = partition.Topic, Partitions = [row] }],
+        };
+        return client.CallAsync<DeleteRecordsResponse>(partition, request, 2);
     }
 
     internal Task<AlterPartitionReassignmentsResponse?> TryReassignAsync(TopicPartition partition, List<int> replicas)
@@ -164,7 +217,8 @@ internal sealed partial class AdminClient(KafkaClient client)
     [GeneratedRegex(@"Records starting at offset (\d+) may be lost")]
     private static partial Regex Loss();
 
-    private Task<TResponse?> SendAsync<TResponse>(IWireMessage request, short version)
+    /// <summary>Sends a request to any broker, once.</summary>
+    internal Task<TResponse?> SendAsync<TResponse>(IWireMessage request, short version)
         where TResponse : class, IKafkaMessage<TResponse> =>
         client.SendAsync<TResponse>(client.World.Pick(client.Cluster.Machines).Id, request, version);
 }

@@ -7,6 +7,13 @@ namespace RaftLog.ClusterSimulator.Clients;
 /// <summary>A record at its place. Every record of a run has a different value.</summary>
 internal readonly record struct Record(TopicPartition Partition, long Offset, string Value)
 {
+    /// <summary>Set only in a fetched record, so it is not compared.</summary>
+    internal long TimestampMs { get; init; }
+
+    public bool Equals(Record other) => (Partition, Offset, Value) == (other.Partition, other.Offset, other.Value);
+
+    public override int GetHashCode() => HashCode.Combine(Offset, Value);
+
     public override string ToString() => $"{Value} at {Partition} offset {Offset}";
 }
 
@@ -23,6 +30,11 @@ internal static class Batches
         var batch = new RecordBatchBuilder(producer);
         foreach (var value in values)
             batch.Append(client.Time.GetUtcNow().ToUnixTimeMilliseconds(), default, Encoding.UTF8.GetBytes(value));
+        return Produce(client, partition, batch);
+    }
+
+    internal static ProduceRequest Produce(KafkaClient client, TopicPartition partition, RecordBatchBuilder batch)
+    {
         ProduceRequest.PartitionProduceData data = new()
         {
             Index = partition.Partition,
@@ -62,7 +74,12 @@ internal static class Batches
             for (var each = reader.Records; each.MoveNext(); )
             {
                 var offset = header.BaseOffset.Value + each.Current.OffsetDelta;
-                records.Add(new(partition, offset, Encoding.UTF8.GetString(each.Current.Value.Span)));
+                records.Add(
+                    new(partition, offset, Encoding.UTF8.GetString(each.Current.Value.Span))
+                    {
+                        TimestampMs = header.BaseTimestamp + each.Current.TimestampDelta,
+                    }
+                );
             }
         }
 

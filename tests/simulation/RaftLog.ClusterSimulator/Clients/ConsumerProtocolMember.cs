@@ -31,7 +31,11 @@ internal sealed class ConsumerProtocolMember : GroupMember
         while (true)
         {
             await HeartbeatAsync();
-            if (_next is not null && PartitionsOf(_next).SequenceEqual(PartitionsOf(_owned)))
+            if (
+                _next is not null
+                && PartitionsOf(_next).SequenceEqual(PartitionsOf(_owned))
+                && _next.FirstOrDefault()?.TopicId == _owned.FirstOrDefault()?.TopicId
+            )
                 _next = null;
             if (_next is not null || Generation == JoinEpoch)
                 return;

@@ -21,10 +21,10 @@ internal sealed class ExactlyOnceProcessor(GroupMember member, TransactionalProd
         if (Member.HasNoIdentity)
             return false;
         Ledger.Groups.Delivered(Member.Group, records);
-        var attempt = $"{Client.Name}/{_attempts++}";
+        var attempt = _attempts++;
         var outputs = records.ToLookup(
             static input => new TopicPartition(Topics.Results, input.Partition.Partition),
-            input => TransactionLedger.OutputOf(input.Value, attempt)
+            input => Outputs.Of(input, Client, attempt)
         );
         var identity = Member.Identity;
         var commits = !Client.World.Random.Chance(AbortChance);

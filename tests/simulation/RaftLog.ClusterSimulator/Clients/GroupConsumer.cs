@@ -1,4 +1,5 @@
 using RaftLog.ClusterSimulator.Claims;
+using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.ClusterSimulator.Clients;
 
@@ -87,6 +88,11 @@ internal abstract class GroupConsumer(GroupMember member, Habits habits, Ledger 
     {
         var partition = new TopicPartition(member.Topic, row.PartitionIndex);
         ledger.Groups.Fetched(member.Group, partition, row.CommittedOffset, sentAt);
-        return new PartitionReader(Client, partition, Math.Max(row.CommittedOffset, 0));
+
+        // An election can lose a group's first commit. For that case, the manual advises auto.offset.reset=earliest.
+        var reset = ledger.Losses.WasElected(TopicNames.ConsumerOffsets)
+            ? PartitionReader.Earliest
+            : PartitionReader.Latest;
+        return new PartitionReader(Client, partition, row.CommittedOffset < 0 ? reset : row.CommittedOffset);
     }
 }

@@ -13,6 +13,7 @@ internal sealed class IdempotentProducer(KafkaClient client, TopicPartition part
     private readonly List<string[]> _unacknowledged = [];
     private RecordBatchOptions _producer = RecordBatchOptions.Plain;
     private int _written;
+    private Record _last;
 
     /// <summary>Writes until <paramref name="mayWrite"/> returns false and every record is acknowledged.</summary>
     internal async Task RunAsync(Func<bool> mayWrite, double pauseMsMax)
@@ -34,6 +35,21 @@ internal sealed class IdempotentProducer(KafkaClient client, TopicPartition part
             else
                 await client.BackOffAsync();
         }
+    }
+
+    /// <summary>Writes one output for each input, and returns the last once all are acknowledged.</summary>
+    internal async Task<Record> WriteOutputsAsync(List<Record> inputs)
+    {
+        if (_producer.ProducerId < 0)
+            await InitAsync();
+        foreach (var batch in inputs.Chunk(50))
+        {
+            _unacknowledged.Add([.. batch.Select(input => Outputs.Of(input, client, _written++))]);
+            while (!await SendAllAsync())
+                await client.BackOffAsync();
+        }
+
+        return _last;
     }
 
     private async Task InitAsync()
@@ -64,7 +80,7 @@ internal sealed class IdempotentProducer(KafkaClient client, TopicPartition part
         {
             if (
                 response.Error() is ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId
-                && ledger.Elections.Affected(partition)
+                && ledger.Losses.Affected(partition)
             )
                 await InitAsync();
             else if (!response.Error().IsRetriable())
@@ -72,12 +88,9 @@ internal sealed class IdempotentProducer(KafkaClient client, TopicPartition part
             if (response.Error() != ErrorCode.None)
                 return false;
             var values = _unacknowledged[0];
-            ledger.Records.Acknowledged(
-                partition,
-                response!.Responses[0].PartitionResponses[0].BaseOffset,
-                values,
-                sentAt
-            );
+            var offset = response!.Responses[0].PartitionResponses[0].BaseOffset;
+            ledger.Records.Acknowledged(partition, offset, values, sentAt);
+            _last = new Record(partition, offset + values.Length - 1, values[^1]);
             _producer = _producer with { BaseSequence = _producer.BaseSequence + values.Length };
             _unacknowledged.RemoveAt(0);
         }

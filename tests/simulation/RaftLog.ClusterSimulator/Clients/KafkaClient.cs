@@ -28,6 +28,9 @@ internal sealed class KafkaClient(SimulatedCluster cluster, string name)
     /// <summary>The number of requests that got no response, and may therefore still be on their way.</summary>
     internal int UnansweredRequests { get; private set; }
 
+    /// <summary>Completes when the application's own work, such as a database query, can continue.</summary>
+    internal Task Unblocked { get; set; } = Task.CompletedTask;
+
     /// <summary>The latest error, which explains a stall.</summary>
     internal string LastError { get; private set; } = "no error";
 
@@ -42,7 +45,7 @@ internal sealed class KafkaClient(SimulatedCluster cluster, string name)
         where TResponse : class, IKafkaMessage<TResponse>
     {
         if (_connections.GetValueOrDefault((broker, purpose)) is not { IsClosed: false } connection)
-            _connections[(broker, purpose)] = connection = new KafkaConnection(this, cluster[broker]);
+            _connections[(broker, purpose)] = connection = new KafkaConnection(this, broker);
         var timeout = TResponse.Api is ApiKey.JoinGroup or ApiKey.ElectLeaders ? 4 * RequestTimeout : RequestTimeout;
         var response = (TResponse?)await connection.SendAsync(TResponse.Api, version, request, timeout);
         if (response is null)

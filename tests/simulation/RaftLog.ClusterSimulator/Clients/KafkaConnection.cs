@@ -1,13 +1,9 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Diagnostics.CodeAnalysis;
-using RaftLog.ClusterSimulator.Brokers;
-using RaftLog.ClusterSimulator.Runtime;
 
 namespace RaftLog.ClusterSimulator.Clients;
 
 /// <summary>A client's connection to a broker. Requests and responses travel as Kafka frames.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "The broker disposes its end of the connection.")]
 internal sealed class KafkaConnection
 {
     private readonly Queue<(
@@ -17,32 +13,12 @@ internal sealed class KafkaConnection
         TaskCompletionSource<IWireMessage?> Response
     )> _inFlight = new();
     private readonly KafkaClient _client;
-    private readonly Network.Link _toBroker;
-    private readonly ServerConnection _server;
+    private readonly ClientSocket _socket;
     private byte[] _received = [];
     private int _correlationId;
 
-    internal KafkaConnection(KafkaClient client, Machine broker)
-    {
-        var network = client.Cluster.Network;
-        var toClient = network.NewLink(broker.Id, client.Host);
-        (_client, _toBroker) = (client, network.NewLink(client.Host, broker.Id));
-        BrokerProcess? process = null;
-        _server = new ServerConnection(client.Host, Respond, () => toClient.Send(Close));
-        _toBroker.Send(() =>
-        {
-            if ((process = broker.Process) is { Endpoints: { IsListening: true } endpoints })
-                client.World.Start(() => endpoints.ServeAsync(_server));
-            else
-                _server.Close();
-        });
-
-        void Respond(byte[] bytes)
-        {
-            if (process is { Time.HasEnded: false })
-                toClient.Send(() => Receive(bytes));
-        }
-    }
+    internal KafkaConnection(KafkaClient client, int broker) =>
+        (_client, _socket) = (client, new ClientSocket(client.Cluster, client.Host, broker, Receive, Close));
 
     internal bool IsClosed { get; private set; }
 
@@ -53,7 +29,7 @@ internal sealed class KafkaConnection
         FrameEncoder.WriteRequest(frame, api, version, ++_correlationId, _client.Name, request);
         var response = new TaskCompletionSource<IWireMessage?>(TaskCreationOptions.RunContinuationsAsynchronously);
         _inFlight.Enqueue((_correlationId, api, version, response));
-        _toBroker.Send(() => _server.Receive(frame.WrittenSpan.ToArray()));
+        _socket.Send(frame.WrittenSpan.ToArray());
         using var timer = _client.Time.CreateTimer(_ => Close(), null, timeout, Timeout.InfiniteTimeSpan);
         return await response.Task;
     }
@@ -64,7 +40,7 @@ internal sealed class KafkaConnection
         if (IsClosed)
             return;
         IsClosed = true;
-        _toBroker.Send(() => _server.Close());
+        _socket.Close();
         while (!_client.Time.HasEnded && _inFlight.TryDequeue(out var request))
             request.Response.SetResult(null);
     }

@@ -6,7 +6,10 @@ namespace RaftLog.ClusterSimulator.Clients;
 /// </summary>
 internal sealed class PartitionReader(KafkaClient client, TopicPartition partition, long position)
 {
-    private const long Latest = -1;
+    /// <summary>The position of a group without an offset.</summary>
+    internal const long Latest = -1;
+
+    internal const long Earliest = -2;
 
     internal TopicPartition Partition => partition;
 
@@ -22,9 +25,15 @@ internal sealed class PartitionReader(KafkaClient client, TopicPartition partiti
     internal async Task<List<Record>> PollAsync()
     {
         List<Record> records = [];
+        if (Position < 0)
+        {
+            await SeekAsync(Position);
+            return records;
+        }
+
         var response = await client.SendAsync<FetchResponse>(partition, NextFetch(), 12);
         if (response.Error() == ErrorCode.OffsetOutOfRange)
-            await JumpToEndAsync();
+            await SeekAsync(Latest);
         else if (response.Error() != ErrorCode.None)
             await client.BackOffAsync();
         else
@@ -38,13 +47,27 @@ internal sealed class PartitionReader(KafkaClient client, TopicPartition partiti
         return records;
     }
 
+    /// <summary>Reads up to an offset, but not beyond the high watermark. Returns null at the time limit.</summary>
+    internal async Task<List<Record>?> ReadAsync(TimeSpan limit, long end = long.MaxValue)
+    {
+        var (records, deadline) = (new List<Record>(), client.World.Now + limit);
+        while (Position < Math.Min(end, HighWatermark ?? end))
+        {
+            if (client.World.Now > deadline)
+                return null;
+            records.AddRange(await PollAsync());
+        }
+
+        return records.FindAll(record => record.Offset < end);
+    }
+
     private FetchRequest NextFetch()
     {
         var wanted = new FetchRequest.FetchPartition
         {
             Partition = partition.Partition,
             FetchOffset = Position,
-            PartitionMaxBytes = 16 << 10,
+            PartitionMaxBytes = 4 << 10,
         };
         return new FetchRequest
         {
@@ -56,12 +79,12 @@ internal sealed class PartitionReader(KafkaClient client, TopicPartition partiti
         };
     }
 
-    private async Task JumpToEndAsync()
+    private async Task SeekAsync(long timestamp)
     {
         ListOffsetsRequest.ListOffsetsPartition wanted = new()
         {
             PartitionIndex = partition.Partition,
-            Timestamp = Latest,
+            Timestamp = timestamp,
         };
         var request = new ListOffsetsRequest
         {
@@ -75,7 +98,10 @@ internal sealed class PartitionReader(KafkaClient client, TopicPartition partiti
         )
         {
             Position = response.Topics[0].Partitions[0].Offset;
-            client.World.Count("offset reset", $"{client.Name} {partition} to {Position}");
+            if (timestamp == Latest)
+                client.World.Count("offset reset", $"{client.Name} {partition} to {Position}");
         }
+        else
+            await client.BackOffAsync();
     }
 }

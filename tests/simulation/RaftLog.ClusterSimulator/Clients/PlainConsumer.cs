@@ -3,13 +3,16 @@ using RaftLog.ClusterSimulator.Claims;
 namespace RaftLog.ClusterSimulator.Clients;
 
 /// <summary>An at-least-once consumer. It commits now and then, and before it gives up its partitions.</summary>
-internal sealed class PlainConsumer(GroupMember member, Habits habits, Ledger ledger)
+/// <remarks>With a producer, it first writes an output for each record.</remarks>
+internal sealed class PlainConsumer(GroupMember member, IdempotentProducer? output, Habits habits, Ledger ledger)
     : GroupConsumer(member, habits, ledger)
 {
     private const double CommitChance = 0.3;
 
     protected override async Task<bool> ProcessAsync(List<Record> records, IReadOnlyList<PartitionReader> readers)
     {
+        if (output is not null && records.Count > 0)
+            await output.WriteOutputsAsync(records);
         Ledger.Groups.Delivered(Member.Group, records);
         await Client.Time.DelayAsync(Client.World.RandomTime(1, 200));
         if (Client.World.Random.Chance(CommitChance))

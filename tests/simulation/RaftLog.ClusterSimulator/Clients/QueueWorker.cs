@@ -9,11 +9,18 @@ internal sealed class QueueWorker(KafkaClient client, string group, string topic
 {
     private const sbyte Accept = 1;
     private const sbyte Release = 2;
+    private const sbyte Reject = 3;
     private const int NewSession = 0;
 
     private readonly Dictionary<int, int> _sessionEpochs = [];
     private List<int> _assigned = [];
     private Guid _topicId;
+
+    /// <summary>Finishes a partition's records by writing their outputs. Null finishes them without output.</summary>
+    internal Func<List<Record>, Task>? WriteOutputs { get; init; }
+
+    /// <summary>The share of the finished records that the worker rejects, so that they become dead letters.</summary>
+    internal double RejectChance { get; init; }
 
     internal async Task RunAsync()
     {
@@ -79,10 +86,10 @@ internal sealed class QueueWorker(KafkaClient client, string group, string topic
         var sentAt = client.World.Now;
         var response = await client.SendAsync<ShareFetchResponse>(broker, request, 1, group);
         var isIntact = response.Error() == ErrorCode.None;
-        foreach (var data in response?.Responses.SelectMany(static t => t.Partitions) ?? [])
+        foreach (var fetched in response?.Responses ?? [])
         {
-            if (data.AcquiredRecords.Count > 0)
-                isIntact &= await ProcessAsync(broker, data, sentAt);
+            foreach (var data in fetched.Partitions.Where(static data => data.AcquiredRecords.Count > 0))
+                isIntact &= await ProcessAsync(broker, fetched.TopicId, data, sentAt);
         }
 
         if (isIntact)
@@ -91,7 +98,12 @@ internal sealed class QueueWorker(KafkaClient client, string group, string topic
         partitions.ForEach(partition => client.ForgetLeader(new(topic, partition)));
     }
 
-    private async Task<bool> ProcessAsync(int broker, ShareFetchResponse.PartitionData data, TimeSpan fetchedAt)
+    private async Task<bool> ProcessAsync(
+        int broker,
+        Guid topicId,
+        ShareFetchResponse.PartitionData data,
+        TimeSpan fetchedAt
+    )
     {
         List<Record> records = [];
         Batches.Read(new(topic, data.PartitionIndex), data.Records.Bytes.Span, [], records);
@@ -100,15 +112,21 @@ internal sealed class QueueWorker(KafkaClient client, string group, string topic
         );
         ledger.Records.Read(records, fetchedAt);
         ledger.Queue.Acquired(records, fetchedAt);
-        var accepts =
+        var isFinished =
             data.AcquiredRecords.Exists(static range => range.DeliveryCount > 1) || client.World.Random.Chance(0.9);
-        if (accepts)
+        var outcome =
+            !isFinished ? Release
+            : client.World.Random.Chance(RejectChance) ? Reject
+            : Accept;
+        if (outcome == Accept && records.Count > 0 && WriteOutputs is not null)
+            await WriteOutputs(records);
+        if (isFinished)
             ledger.Groups.Delivered(group, records);
         var batches = data.AcquiredRecords.ConvertAll(range => new ShareAcknowledgeRequest.AcknowledgementBatch
         {
             FirstOffset = range.FirstOffset,
             LastOffset = range.LastOffset,
-            AcknowledgeTypes = [accepts ? Accept : Release],
+            AcknowledgeTypes = [outcome],
         });
         var request = new ShareAcknowledgeRequest
         {
@@ -119,14 +137,14 @@ internal sealed class QueueWorker(KafkaClient client, string group, string topic
             [
                 new()
                 {
-                    TopicId = _topicId,
+                    TopicId = topicId,
                     Partitions = [new() { PartitionIndex = data.PartitionIndex, AcknowledgementBatches = batches }],
                 },
             ],
         };
         if ((await client.SendAsync<ShareAcknowledgeResponse>(broker, request, 1, group)).Error() != ErrorCode.None)
             return false;
-        if (accepts)
+        if (outcome == Accept)
             ledger.Queue.Accepted(records);
         return true;
     }

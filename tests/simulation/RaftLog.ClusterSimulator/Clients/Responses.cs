@@ -42,6 +42,20 @@ internal static class Responses
                 r.ErrorCode,
                 r.Responses.Select(static t => t.Partitions[0].ErrorCode)
             ),
+            AlterShareGroupOffsetsResponse r => First(
+                r.ErrorCode,
+                r.Responses.SelectMany(static t => t.Partitions, static (_, p) => p.ErrorCode)
+            ),
+            DescribeShareGroupOffsetsResponse r => First(
+                r.Groups[0].ErrorCode,
+                r.Groups[0].Topics.Select(static t => t.Partitions[0].ErrorCode)
+            ),
+            DeleteRecordsResponse r => r.Topics[0].Partitions[0].ErrorCode,
+            DescribeQuorumResponse r => First(r.ErrorCode, r.Topics.Select(static t => t.Partitions[0].ErrorCode)),
+            AddRaftVoterResponse r => r.ErrorCode,
+            RemoveRaftVoterResponse r => r.ErrorCode,
+            UnregisterBrokerResponse r => r.ErrorCode,
+            ListPartitionReassignmentsResponse r => r.ErrorCode,
             ElectLeadersResponse r => r.ErrorCode,
             DescribeProducersResponse r => r.Topics[0].Partitions[0].ErrorCode,
             WriteTxnMarkersResponse r => r.Markers[0].Topics[0].Partitions[0].ErrorCode,

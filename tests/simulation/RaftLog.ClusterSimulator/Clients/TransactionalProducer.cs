@@ -17,7 +17,7 @@ internal sealed class TransactionalProducer(
     private (long Id, short Epoch)? _producer;
     private int _unansweredAtInit;
 
-    internal int TimeoutMs { get; init; } = 20_000;
+    internal const int TimeoutMs = 30_000;
 
     private long Id => _producer!.Value.Id;
 
@@ -51,17 +51,19 @@ internal sealed class TransactionalProducer(
         foreach (var values in records)
             isIntact = isIntact && await SendAsync(values.Key, [.. values]);
         isIntact = isIntact && (sendOffsets is null || await sendOffsets());
+        await client.Unblocked;
         await client.Time.DelayAsync(client.World.RandomTime(1, 300));
         if (isIntact)
         {
             transaction.Outcome = commits ? TransactionOutcome.Unknown : TransactionOutcome.Aborted;
+            transaction.EndRequestedAt = client.World.Now;
             isIntact = await EndAsync(commits);
         }
 
         if (!isIntact)
             _producer = null;
         else if (commits)
-            transaction.Outcome = TransactionOutcome.Committed;
+            (transaction.Outcome, transaction.CommittedAt) = (TransactionOutcome.Committed, client.World.Now);
         client.World.Count($"transaction {transaction.Outcome}", $"{transaction}");
         return isIntact && commits;
     }

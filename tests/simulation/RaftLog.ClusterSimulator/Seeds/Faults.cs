@@ -24,6 +24,13 @@ internal enum Fault
     OneWayPartition,
 
     HungDisk,
+
+    /// <summary>Another program fills a broker's volume.</summary>
+    FullDisk,
+
+    /// <summary>One broker cannot reach the object store.</summary>
+    StoreOutage,
+
     ClientKill,
     ClientPause,
     ClientDisconnect,
@@ -33,15 +40,16 @@ internal enum Fault
 }
 
 /// <summary>Injects faults at random times. Each fault ends by itself.</summary>
-internal sealed class Faults(SimulatedCluster cluster, Swarm swarm, Supervisor supervisor, Workload workload)
+internal sealed class Faults(Deployment deployment)
 {
     private const int DurationMsMax = 10_000;
 
-    private readonly World _world = cluster.World;
+    private readonly World _world = deployment.World;
 
     /// <summary>Completes when the last fault has ended.</summary>
     internal async Task RunAsync(TimeSpan until)
     {
+        var swarm = deployment.Swarm;
         List<Task> running = [];
         while (swarm.Faults.Count > 0 && _world.Now < until)
         {
@@ -55,21 +63,26 @@ internal sealed class Faults(SimulatedCluster cluster, Swarm swarm, Supervisor s
 
     private Task InjectAsync(Fault fault, TimeSpan duration)
     {
+        var site = deployment.Standby is { } standby && _world.Random.Chance(0.5) ? standby : deployment.Site;
+        var cluster = site.Cluster;
         var (machine, other) = (_world.Pick(cluster.Machines), _world.Pick(cluster.Machines));
-        var program = _world.Pick(workload.Programs);
+        var program = _world.Pick(deployment.Workload.Programs);
         var target = fault >= Fault.ClientKill ? program.Client.Name : $"other broker {other.Id}";
-        _world.Count($"fault {fault}", $"broker {machine.Id}, {target}, for {duration.TotalSeconds:F3} s");
+        _world.Count(
+            $"fault {fault}",
+            $"{(site == deployment.Site ? "" : "standby ")}broker {machine.Id}, {target}, for {duration.TotalSeconds:F3} s"
+        );
         switch (fault)
         {
             case Fault.Kill:
                 machine.Kill();
-                return KeepDownAsync(machine, duration);
+                return KeepDownAsync(site, machine, duration);
             case Fault.PowerCut:
-                return CutPowerAsync(machine, duration);
+                return CutPowerAsync(site, machine, duration);
             case Fault.PowerCutInWrite:
-                return CutPowerInWriteAsync(machine, duration);
+                return CutPowerInWriteAsync(site, machine, duration);
             case Fault.Blackout:
-                return Task.WhenAll(cluster.Machines.Select(each => CutPowerAsync(each, duration)));
+                return Task.WhenAll(cluster.Machines.Select(each => CutPowerAsync(site, each, duration)));
             case Fault.Pause:
                 machine.Pause(duration);
                 break;
@@ -81,6 +94,11 @@ internal sealed class Faults(SimulatedCluster cluster, Swarm swarm, Supervisor s
                 break;
             case Fault.HungDisk:
                 machine.HangDisk(duration);
+                break;
+            case Fault.FullDisk:
+                return FillDiskAsync(machine, duration);
+            case Fault.StoreOutage when machine.Process is { } process:
+                site.StoreOutages[process.Time] = _world.Now + duration;
                 break;
             case Fault.ClientKill:
                 program.Restart();
@@ -99,22 +117,30 @@ internal sealed class Faults(SimulatedCluster cluster, Swarm swarm, Supervisor s
         return Task.CompletedTask;
     }
 
-    private Task KeepDownAsync(Machine machine, TimeSpan duration) =>
-        supervisor.HoldAsync(machine, () => _world.DelayAsync(duration));
-
-    private Task CutPowerAsync(Machine machine, TimeSpan duration)
+    private async Task FillDiskAsync(Machine machine, TimeSpan duration)
     {
-        machine.CutPower(silence: duration);
-        return KeepDownAsync(machine, duration);
+        if (machine.Disk.CapacityBytes is { } capacity)
+            machine.Disk.ForeignBytes = capacity - machine.Disk.UsedBytes - _world.Pick([0, 0, 4 << 10, 1 << 20]);
+        await _world.DelayAsync(duration);
+        machine.Disk.ForeignBytes = 0;
     }
 
-    private async Task CutPowerInWriteAsync(Machine machine, TimeSpan duration)
+    private Task KeepDownAsync(Site site, Machine machine, TimeSpan duration) =>
+        site.Supervisor.HoldAsync(machine, () => _world.DelayAsync(duration));
+
+    private Task CutPowerAsync(Site site, Machine machine, TimeSpan duration)
+    {
+        machine.CutPower(silence: duration);
+        return KeepDownAsync(site, machine, duration);
+    }
+
+    private async Task CutPowerInWriteAsync(Site site, Machine machine, TimeSpan duration)
     {
         var (disk, operations, outage) = (machine.Disk, _world.Random.Next(30), Task.CompletedTask);
         disk.BeforeChange = (_, _) =>
         {
             if (operations-- == 0 && machine.Disk == disk)
-                outage = CutPowerAsync(machine, duration);
+                outage = CutPowerAsync(site, machine, duration);
         };
         await _world.DelayAsync(duration);
         disk.BeforeChange = null;

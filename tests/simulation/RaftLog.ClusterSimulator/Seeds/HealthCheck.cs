@@ -13,8 +13,11 @@ internal sealed class HealthCheck(AdminClient admin)
     /// <summary>Null if the asked broker did not respond.</summary>
     internal Overview? Latest { get; private set; }
 
+    internal bool WasPromotedByForce { get; set; }
+
     internal async Task<bool> IsHealthyAsync() =>
-        (Latest = await admin.GetOverviewAsync()) is { Health: ClusterHealth.Healthy }
+        (Latest = await admin.Api.GetAsync<Overview>("overview")) is { } overview
+        && (overview.Health == ClusterHealth.Healthy || overview.Problems.All(IsReportOfLoss))
         && admin.Client.Cluster.Machines.All(static machine => machine.IsReady);
 
     /// <summary>Waits until the cluster is healthy, and fails the run if it stays unhealthy.</summary>
@@ -38,4 +41,8 @@ internal sealed class HealthCheck(AdminClient admin)
         Latest is null
             ? "no response"
             : $"{Latest.Health}: {string.Join("; ", Latest.Problems.Select(static p => p.Message))}";
+
+    /// <summary>For an hour after a forced promotion, health reports that the source had more records.</summary>
+    private bool IsReportOfLoss(Finding problem) =>
+        WasPromotedByForce && problem.Message.EndsWith(": sourceAhead.", StringComparison.Ordinal);
 }

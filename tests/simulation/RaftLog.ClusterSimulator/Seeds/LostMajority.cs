@@ -2,6 +2,7 @@ using RaftLog.ClusterSimulator.Brokers;
 using RaftLog.ClusterSimulator.Claims;
 using RaftLog.ClusterSimulator.Clients;
 using RaftLog.ClusterSimulator.Runtime;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Server.Cluster.Recovery;
 
 namespace RaftLog.ClusterSimulator.Seeds;
@@ -9,20 +10,19 @@ namespace RaftLog.ClusterSimulator.Seeds;
 /// <summary>
 /// Loses two of a partition's three brokers, and recovers as docs/operating/lost-majority.md describes.
 /// </summary>
-internal sealed class LostMajority(
-    AdminClient admin,
-    HealthCheck health,
-    Supervisor supervisor,
-    UncleanElections elections
-)
+internal sealed class LostMajority(Deployment deployment)
 {
     /// <summary>
     /// Longer than the faults last, so that the operator recovers the metadata only if that is needed.
     /// </summary>
     private static readonly TimeSpan ControllerWaitMax = TimeSpan.FromSeconds(45);
 
-    private readonly World _world = admin.Client.World;
-    private readonly SimulatedCluster _cluster = admin.Client.Cluster;
+    private readonly World _world = deployment.World;
+    private readonly SimulatedCluster _cluster = deployment.Site.Cluster;
+    private readonly Site _site = deployment.Site;
+    private readonly Workload _workload = deployment.Workload;
+    private readonly Ledger _ledger = deployment.Ledger;
+    private readonly TaskCompletionSource _isHealthy = new();
     private readonly TaskCompletionSource _areReplaced = new();
     private List<Machine> _lost = [];
     private TimeSpan _recoverMetadataAt;
@@ -32,29 +32,48 @@ internal sealed class LostMajority(
     /// <summary>The third broker may fall behind first, so that the elections lose records.</summary>
     internal async Task RunAsync(TopicPartition partition)
     {
-        var replicas = _world.Shuffled((await admin.ReplicasOfAsync(partition)).Select(id => _cluster[id]));
+        var replicas = _world.Shuffled((await _site.Admin.ReplicasOfAsync(partition)).Select(id => _cluster[id]));
         var lag = _world.RandomTime(0, _world.Pick([1, 3000, 3000]));
         _world.Count(
             "procedure LostMajority",
             $"{partition} keeps broker {replicas[0].Id}, {lag.TotalSeconds:F3} s behind"
         );
+
+        // Some applications wait for the same outage, in the middle of their transactions.
+        foreach (var program in _workload.Programs.Where(_ => _world.Random.Chance(0.4)))
+            _world.After(_world.RandomTime(0, lag.TotalMilliseconds), () => program.Client.Unblocked = _isHealthy.Task);
         _cluster.Network.Isolate(replicas[0].Id, lag);
         await _world.DelayAsync(lag);
         _lost = replicas[1..];
         foreach (var machine in _lost)
         {
             machine.Kill();
-            _world.Start(() => supervisor.HoldAsync(machine, () => _areReplaced.Task));
+            _world.Start(() => _site.Supervisor.HoldAsync(machine, () => _areReplaced.Task));
         }
 
+        await RecoverAsync();
+    }
+
+    /// <summary>Brings back every Raft group that cannot elect a leader.</summary>
+    internal async Task RecoverAsync()
+    {
+        // The manual requires stopping the consumers that are not group members.
+        _workload.Stop(static application => application == Application.Redrive);
         await _world.DelayAsync(_world.RandomTime(2000, 8000));
         _recoverMetadataAt = _world.Now + (Remaining.Count() > _lost.Count ? ControllerWaitMax : TimeSpan.Zero);
-        await health.AwaitAsync(TakeNextStepAsync);
+        await _site.Health.AwaitAsync(TakeNextStepAsync);
+        var elected = _ledger.Losses.EndRecovery().ConvertAll(static loss => loss.Partition.Topic);
+        _isHealthy.SetResult();
+        if (elected.Intersect([Topics.Results, Topics.DeadLetters, TopicNames.TransactionState]).Any())
+            LoseOutputs();
+        await _workload.ResumeAsync();
+        if (elected.Contains(TopicNames.TransactionState))
+            await EndHangingTransactionsAsync();
     }
 
     private async Task TakeNextStepAsync()
     {
-        if (health.Latest is not { Controller: not null } overview)
+        if (_site.Health.Latest is not { Controller: not null } overview)
         {
             if (_world.Now >= _recoverMetadataAt)
                 await RecoverMetadataAsync();
@@ -70,10 +89,9 @@ internal sealed class LostMajority(
 
     private async Task ElectAsync()
     {
-        elections.IsRunning = true;
-        foreach (var (partition, lostFrom) in await admin.TryElectUncleanlyAsync() ?? [])
-            elections.Report(partition, lostFrom);
-        elections.IsRunning = false;
+        _ledger.Losses.BeginRecovery();
+        foreach (var (partition, lostFrom) in await _site.Admin.TryElectUncleanlyAsync() ?? [])
+            _ledger.Losses.Report(partition, lostFrom);
     }
 
     private void ReplaceLostBrokers(bool mayKeepDisks)
@@ -92,7 +110,7 @@ internal sealed class LostMajority(
         var stops = machines.ConvertAll(machine => machine.StopAsync());
         Machine? best = null;
         foreach (var machine in machines)
-            _world.Start(() => supervisor.HoldAsync(machine, async () =>
+            _world.Start(() => _site.Supervisor.HoldAsync(machine, async () =>
                 {
                     await isRecovered.Task;
                     await (machine == best ? Task.CompletedTask : isLeading.Task);
@@ -104,15 +122,43 @@ internal sealed class LostMajority(
                 .First()
                 .Node.Value
         ];
+        _site.Seeds.Add(best.Id);
         _world.Count("procedure MetadataRecovery", $"from broker {best.Id}");
 
         // A power cut can interrupt the command, which is then run again.
         for (SimulatedDisk? disk = null; disk != best.Disk; )
-            MetadataRecovery.Recover(disk = best.Disk, $"{best.Id}", World.Epoch + _world.Now);
+            MetadataRecovery.Recover(
+                disk = best.Disk,
+                $"{best.Id}",
+                World.Epoch + _world.Now,
+                new SeededRandomSource(_world.Random.Fork())
+            );
         isRecovered.SetResult();
         await _world.UntilAsync(() => best.IsReady, HealthCheck.RecoveryTimeMax);
         isLeading.SetResult();
         ReplaceLostBrokers(mayKeepDisks: false);
         _recoverMetadataAt = _world.Now + ControllerWaitMax;
+    }
+
+    /// <summary>A redrive must notice the loss itself.</summary>
+    private void LoseOutputs()
+    {
+        foreach (var group in _workload.Readers.Except([Application.Redrive]))
+            _ledger.Groups.LoseOutputs($"{group}");
+    }
+
+    /// <summary>The manual's steps after an unclean election of <c>__transaction_state</c>.</summary>
+    private async Task EndHangingTransactionsAsync()
+    {
+        foreach (
+            var program in _workload.Programs.Where(static each =>
+                each.Application is Application.Transfers or Application.Processor
+            )
+        )
+            program.Restart();
+        var silence = TimeSpan.FromMilliseconds(TransactionalProducer.TimeoutMs + 10_000);
+        await _world.DelayAsync(silence + TimeSpan.FromSeconds(1));
+        foreach (var partition in deployment.Swarm.PartitionsOf(Topics.Events, Topics.Results))
+            await _site.Admin.AbortHangingAsync(partition, silence);
     }
 }

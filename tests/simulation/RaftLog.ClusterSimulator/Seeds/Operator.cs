@@ -2,6 +2,7 @@ using RaftLog.ClusterSimulator.Brokers;
 using RaftLog.ClusterSimulator.Claims;
 using RaftLog.ClusterSimulator.Clients;
 using RaftLog.ClusterSimulator.Runtime;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.ClusterSimulator.Seeds;
@@ -12,6 +13,12 @@ internal enum Procedure
     Restart,
 
     PreferredElection,
+    Backup,
+
+    /// <summary>Deletes the records that all groups have committed, as Kafka Streams does.</summary>
+    Trim,
+
+    /// <summary>This and the later procedures change the layout, so they wait until the last incident is over.</summary>
     Reassignment,
 
     /// <summary>Deletes and creates a topic that the workload does not use.</summary>
@@ -19,154 +26,217 @@ internal enum Procedure
 
     Growth,
 
+    /// <summary>Drains a broker, stops it and unregisters it.</summary>
+    Removal,
+
     /// <summary>Replaces one disk of a healthy cluster.</summary>
     DiskReplacement,
 }
 
-/// <summary>Runs the manual's procedures one after another, while faults occur.</summary>
-internal sealed class Operator(
-    AdminClient admin,
-    HealthCheck health,
-    Swarm swarm,
-    Supervisor supervisor,
-    Workload workload,
-    Ledger ledger
-)
+/// <summary>Runs the manual's routine procedures one after another, while faults occur.</summary>
+internal sealed class Operator(Deployment deployment, BackupProcedures backups)
 {
     private const string ScratchTopic = "scratch";
 
-    private readonly World _world = admin.Client.World;
-    private readonly SimulatedCluster _cluster = admin.Client.Cluster;
+    private readonly World _world = deployment.World;
+    private readonly Swarm _swarm = deployment.Swarm;
+    private readonly Ledger _ledger = deployment.Ledger;
+    private bool _hasGrown;
 
-    internal IEnumerable<TopicPartition> WorkloadPartitions =>
-        from topic in (string[])[Topics.Events, Topics.Results]
-        from index in Enumerable.Range(0, swarm.Partitions)
-        select new TopicPartition(topic, index);
+    private Site Site => deployment.Site;
+
+    private AdminClient Admin => Site.Admin;
 
     /// <summary>Creates the topics, and gives each group its first offsets.</summary>
     internal async Task SetUpAsync()
     {
-        foreach (var topic in (string[])[Topics.Events, Topics.Results])
+        foreach (
+            var topic in _swarm
+                .PartitionsOf(Topics.Events, Topics.Results, Topics.DeadLetters)
+                .GroupBy(static each => each.Topic)
+        )
         {
-            if (
-                await admin.CreateTopicAsync(topic, swarm.Partitions, swarm.Replicas)
-                is not ErrorCode.None
-                    and var error
-            )
-                _world.Fail("ErrorsAreRetriable", $"creating {topic} got {error}");
+            var error = await Admin.CreateTopicAsync(topic.Key, topic.Count(), _swarm.Replicas, ConfigsOf(topic.Key));
+            if (error != ErrorCode.None)
+                _world.Fail("ErrorsAreRetriable", $"creating {topic.Key} got {error}");
         }
 
-        // The first lookup of a coordinator creates its topic.
-        foreach (var coordinator in (Coordinator[])[Coordinator.OfGroup("any"), Coordinator.OfTransaction("any")])
-            await admin.Client.CallAnyAsync<FindCoordinatorResponse>(coordinator.Lookup, Coordinator.LookupVersion);
-        foreach (var group in workload.Readers)
+        // A topic's restore can go back to this state, in which the queue has no position.
+        await backups.BackUpAsync();
+        await PrepareAsync(Site);
+        if (_swarm.Applications.Contains(Application.Schemas))
+            await Site.RepeatAsync("the first schema", () =>
+                new SchemaClient(Admin.Client, _ledger.Schemas).TryRegisterAsync("first")
+            );
+        foreach (var group in deployment.Workload.Readers)
         {
             IWireMessage response =
                 group == Application.Queue
-                    ? await admin.SetGroupConfigAsync($"{group}", "share.auto.offset.reset", "earliest")
-                    : await admin.SeekToStartAsync($"{group}", Topics.Events, swarm.Partitions);
-            ledger.Expect(admin.Client, response);
-        }
-    }
-
-    internal async Task RunAsync(TimeSpan until)
-    {
-        if (swarm.LosesMajority)
-        {
-            await _world.DelayAsync(_world.RandomTime(3000, 10_000));
-            await health.AwaitAsync();
-            await new LostMajority(admin, health, supervisor, ledger.Elections).RunAsync(AnyPartition());
+                    ? await Admin.SeekQueueToStartAsync($"{group}", Topics.Events, _swarm.Partitions)
+                    : await Admin.SeekToStartAsync($"{group}", Topics.Events, _swarm.Partitions);
+            _ledger.Expect(Admin.Client, response);
         }
 
-        while (swarm.Procedures.Count > 0 && _world.Now < until)
-        {
-            await _world.DelayAsync(_world.RandomTime(0, 5000));
-            var (procedure, machine) = (_world.Pick(swarm.Procedures), _world.Pick(_cluster.Machines));
-            if (!await IsPossibleAsync(procedure, machine))
-                continue;
-            _world.Count($"procedure {procedure}", $"broker {machine.Id}");
-            await (
-                procedure switch
-                {
-                    Procedure.Restart => RestartAsync(machine),
-                    Procedure.PreferredElection => admin.TryElectPreferredLeadersAsync(),
-                    Procedure.Reassignment => ReassignAsync(),
-                    Procedure.TopicRecreation => RecreateTopicAsync(),
-                    Procedure.Growth => supervisor.HoldAsync(_cluster[_cluster.Machines.Count + 1], static () =>
-                        Task.CompletedTask
-                    ),
-                    _ => ReplaceDiskAsync(machine),
-                }
-            );
-        }
+        await backups.BackUpAsync();
     }
 
-    /// <summary>The manual's steps after an unclean election of <c>__transaction_state</c>.</summary>
-    internal async Task EndHangingTransactionsAsync()
+    /// <summary>Creates the coordinators' topics, and sets the group configs, which a mirror does not copy.</summary>
+    internal async Task PrepareAsync(Site site)
     {
-        foreach (
-            var program in workload.Programs.Where(static p =>
-                p.Application is Application.Transfers or Application.Processor
-            )
-        )
-            program.Restart();
-        var silence = TimeSpan.FromSeconds(40);
-        await _world.DelayAsync(silence + TimeSpan.FromSeconds(1));
-        foreach (var partition in WorkloadPartitions)
-            await admin.AbortHangingAsync(partition, silence);
-    }
-
-    private async Task<bool> IsPossibleAsync(Procedure procedure, Machine machine) =>
-        procedure switch
-        {
-            Procedure.Restart => machine.IsReady,
-            Procedure.Growth => swarm.Brokers > 1 && _cluster.Machines.Count == swarm.Brokers && swarm.Brokers < 5,
-            Procedure.DiskReplacement => swarm.Brokers >= 3 && await health.IsHealthyAsync(),
-            _ => true,
-        };
-
-    private Task RestartAsync(Machine machine) => supervisor.HoldAsync(machine, async () =>
-        {
-            await machine.StopAsync();
-            await _world.DelayAsync(_world.RandomTime(0, 3000));
-            foreach (var program in workload.Programs.Where(_ => _world.Random.Chance(0.3)))
-                program.Restart();
-        });
-
-    private TopicPartition AnyPartition()
-    {
-        var topic = _world.Pick([
-            Topics.Events,
-            Topics.Events,
-            Topics.Results,
-            TopicNames.ConsumerOffsets,
-            TopicNames.TransactionState,
-        ]);
-        return new(
-            topic,
-            _world.Random.Next(
-                topic is Topics.Events or Topics.Results ? swarm.Partitions : swarm.CoordinatorPartitions
-            )
+        var (admin, queue) = (site.Admin, $"{Application.Queue}");
+        foreach (var coordinator in (Coordinator[])[Coordinator.OfGroup("any"), Coordinator.OfTransaction("any")])
+            await admin.Client.CallAnyAsync<FindCoordinatorResponse>(coordinator.Lookup, Coordinator.LookupVersion);
+        if (!_swarm.HasDeadLetters)
+            return;
+        _ledger.Expect(admin.Client, await admin.SetGroupConfigAsync(queue, GroupConfigs.DeadLetterCopyEnable, "true"));
+        _ledger.Expect(
+            admin.Client,
+            await admin.SetGroupConfigAsync(queue, GroupConfigs.DeadLetterTopic, Topics.DeadLetters)
         );
     }
 
+    internal async Task RunAsync(TimeSpan until, bool mayChangeLayout)
+    {
+        while (_world.Now < until)
+        {
+            await _world.DelayAsync(_world.RandomTime(0, 5000));
+            var machine = _world.Pick(Site.Cluster.Machines);
+            var possible = _swarm
+                .Procedures.Where(each =>
+                    (mayChangeLayout || each < Procedure.Reassignment) && IsPossible(each, machine)
+                )
+                .ToList();
+            if (possible.Count > 0)
+                await RunAsync(_world.Pick(possible), machine);
+        }
+    }
+
+    internal TopicPartition AnyPartition() =>
+        _world.Pick(
+            _swarm.PartitionsOf(
+                Topics.Events,
+                Topics.Events,
+                Topics.Results,
+                TopicNames.ConsumerOffsets,
+                TopicNames.TransactionState,
+                TopicNames.Schemas
+            )
+        );
+
+    internal async Task TrimAsync()
+    {
+        foreach (var partition in _swarm.PartitionsOf(Topics.Events))
+        {
+            List<long> positions = [];
+            foreach (var group in deployment.Workload.Readers)
+                positions.Add(
+                    group == Application.Queue
+                        ? await Admin.FetchQueueStartAsync($"{group}", partition)
+                        : (await Admin.FetchOffsetAsync($"{group}", partition)).CommittedOffset
+                );
+            var reader = new PartitionReader(Admin.Client, partition, PartitionReader.Earliest)
+            {
+                ReadsCommitted = false,
+            };
+            if (
+                await reader.ReadAsync(TimeSpan.FromSeconds(5), positions.Append(long.MaxValue).Min())
+                is not [.., var last] records
+            )
+                continue;
+            _world.Note($"== trimming {partition} through offset {last.Offset}");
+            _ledger.Trimmed.UnionWith(records.Select(static record => record.Value));
+            _ledger.Expect(Admin.Client, await Admin.TrimAsync(partition, last.Offset + 1));
+        }
+    }
+
+    private IEnumerable<(string, string)> ConfigsOf(string topic)
+    {
+        if (topic == Topics.DeadLetters)
+            yield return (TopicConfigs.AcceptsDeadLetters, "true");
+        if (_swarm.HasSmallSegments)
+            yield return (TopicConfigs.SegmentBytes, "8192");
+        if (_swarm is { HasSmallSegments: true, HasBucket: true })
+            yield return (TopicConfigs.LocalRetentionBytes, "0");
+    }
+
+    private bool IsPossible(Procedure procedure, Machine machine) =>
+        procedure switch
+        {
+            Procedure.Restart => machine.IsReady,
+            Procedure.Backup => _swarm.HasBucket,
+            Procedure.Trim => _swarm.MayTrim,
+            Procedure.Growth => _swarm.Brokers is > 1 and < 5 && !_hasGrown,
+            Procedure.Removal => Site.Cluster.Machines.Count > 3,
+            Procedure.DiskReplacement => _swarm.Brokers >= 3,
+            _ => true,
+        };
+
+    private Task RunAsync(Procedure procedure, Machine machine)
+    {
+        _world.Count($"procedure {procedure}", $"broker {machine.Id}");
+        return procedure switch
+        {
+            Procedure.Restart => RestartAsync(machine),
+            Procedure.PreferredElection => Admin.TryElectPreferredLeadersAsync(),
+            Procedure.Backup => backups.TryBackUpAsync(),
+            Procedure.Trim => TrimAsync(),
+            Procedure.Reassignment => ReassignAsync(),
+            Procedure.TopicRecreation => RecreateTopicAsync(),
+            Procedure.Growth => GrowAsync(),
+            Procedure.Removal => new BrokerRemoval(Site, machine).RunAsync(),
+            _ => ReplaceDiskAsync(machine),
+        };
+    }
+
+    private Task RestartAsync(Machine machine) => Site.Supervisor.HoldAsync(machine, async () =>
+        {
+            await machine.StopAsync();
+            await _world.DelayAsync(_world.RandomTime(0, 3000));
+            foreach (var program in deployment.Workload.Programs.Where(_ => _world.Random.Chance(0.3)))
+                program.Restart();
+        });
+
     private async Task ReassignAsync() =>
-        await admin.TryReassignAsync(
+        await Admin.TryReassignAsync(
             AnyPartition(),
-            [.. _world.Shuffled(_cluster.Machines).Take(swarm.Replicas).Select(static machine => machine.Id)]
+            [.. _world.Shuffled(Site.Cluster.Machines).Take(_swarm.Replicas).Select(static machine => machine.Id)]
         );
 
     private async Task RecreateTopicAsync()
     {
-        await admin.TryDeleteTopicAsync(ScratchTopic);
-        await admin.CreateTopicAsync(ScratchTopic, partitions: 2, swarm.Replicas);
+        await Admin.TryDeleteTopicAsync(ScratchTopic);
+        await Admin.CreateTopicAsync(ScratchTopic, partitions: 2, _swarm.Replicas);
+    }
+
+    private Task GrowAsync()
+    {
+        _hasGrown = true;
+        Site.Supervisor.Start(Site.Cluster[_swarm.Brokers + 1]);
+        return Task.CompletedTask;
     }
 
     /// <summary>No further data is destroyed until the broker has its replicas again.</summary>
     private async Task ReplaceDiskAsync(Machine machine)
     {
+        if (!await Site.Health.IsHealthyAsync())
+            return;
+        _world.Count("disk replaced", $"broker {machine.Id}");
+        var powerCuts = PowerCuts();
         machine.ReplaceDisk();
-        await supervisor.HoldAsync(machine, () => _world.DelayAsync(_world.RandomTime(0, 3000)));
-        await health.AwaitAsync();
+        await Site.Supervisor.HoldAsync(machine, () => _world.DelayAsync(_world.RandomTime(0, 3000)));
+
+        // A torn write makes a second voter suspect, and its group then needs the operator (ADR 0028).
+        if (
+            !await _world.UntilAsync(Site.Health.IsHealthyAsync, TimeSpan.FromMinutes(1), HealthCheck.Interval)
+            && PowerCuts() > powerCuts
+        )
+        {
+            _world.Count("power cut during a replacement");
+            await new LostMajority(deployment).RecoverAsync();
+        }
+
+        await Site.Health.AwaitAsync();
+
+        int PowerCuts() => Site.Cluster.Machines.Where(each => each != machine).Sum(static each => each.Boots);
     }
 }

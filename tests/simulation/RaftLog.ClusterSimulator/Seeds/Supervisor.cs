@@ -4,8 +4,10 @@ using RaftLog.ClusterSimulator.Runtime;
 namespace RaftLog.ClusterSimulator.Seeds;
 
 /// <summary>Starts every broker that is down, unless a fault or the operator keeps it down.</summary>
-internal sealed class Supervisor(SimulatedCluster cluster)
+internal sealed class Supervisor(SimulatedCluster cluster, Swarm swarm)
 {
+    private const long VolumeBytes = 32 << 20;
+
     private readonly World _world = cluster.World;
     private readonly Dictionary<Machine, int> _holds = [];
 
@@ -13,6 +15,8 @@ internal sealed class Supervisor(SimulatedCluster cluster)
     {
         if (_holds.GetValueOrDefault(machine) > 0 || machine.Process is not null)
             return;
+        machine.DiskLatencyMsMax = swarm.DiskLatencyMsMax;
+        machine.Disk.CapacityBytes = swarm.Faults.Contains(Fault.FullDisk) ? VolumeBytes : null;
         var process = machine.Start();
         _world.Start(async () =>
         {
@@ -22,10 +26,24 @@ internal sealed class Supervisor(SimulatedCluster cluster)
             }
             catch (Exception e)
             {
-                if (!process.Time.HasEnded)
+                if (process.Time.HasEnded)
+                    return;
+
+                // A new broker has no reserve yet, so it cannot start on a full disk.
+                if (process.Started.IsCompletedSuccessfully || machine.Disk.Counters.FullWrites == 0)
                     _world.Fail("BrokersKeepRunning", $"broker {machine.Id}: {e}");
+                _world.Count("start fails", $"broker {machine.Id}: {e.Message}");
+                machine.Kill();
+                await HoldAsync(machine, () => _world.DelayAsync(TimeSpan.FromSeconds(1)));
             }
         });
+    }
+
+    /// <summary>Kills the broker, and never starts it again.</summary>
+    internal void Decommission(Machine machine)
+    {
+        _holds[machine] = _holds.GetValueOrDefault(machine) + 1;
+        machine.Kill();
     }
 
     /// <summary>Starts the broker again only after <paramref name="outage"/> has ended.</summary>

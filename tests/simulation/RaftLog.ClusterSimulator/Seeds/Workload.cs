@@ -13,12 +13,14 @@ internal enum Application
     ConsumerGroup,
     Processor,
     Queue,
+    Redrive,
+    Schemas,
 }
 
 /// <summary>Runs the client programs, and starts them again after they were killed.</summary>
-internal sealed class Workload(SimulatedCluster cluster, Swarm swarm, Ledger ledger)
+internal sealed class Workload(Func<SimulatedCluster> cluster, Swarm swarm, Ledger ledger)
 {
-    private readonly World _world = cluster.World;
+    private readonly World _world = cluster().World;
     private readonly List<ClientProgram> _programs = [];
 
     /// <summary>While true, the producers write new records.</summary>
@@ -26,7 +28,8 @@ internal sealed class Workload(SimulatedCluster cluster, Swarm swarm, Ledger led
 
     internal IReadOnlyList<ClientProgram> Programs => _programs;
 
-    internal IEnumerable<Application> Readers => swarm.Applications.Where(static each => each != Application.Transfers);
+    internal IEnumerable<Application> Readers =>
+        swarm.Applications.Where(static each => each is not (Application.Transfers or Application.Schemas));
 
     internal void Start()
     {
@@ -34,13 +37,17 @@ internal sealed class Workload(SimulatedCluster cluster, Swarm swarm, Ledger led
         {
             var partition = new TopicPartition(Topics.Events, index);
             Add(null, client =>
-                new IdempotentProducer(client, partition, ledger).RunAsync(() => MayWrite, pauseMsMax: 600)
+                new IdempotentProducer(client, partition, ledger).RunAsync(() => MayWrite, pauseMsMax: 1200)
             );
         }
 
         foreach (var application in swarm.Applications)
         {
-            for (var instances = 1 + _world.Random.Next(2); instances > 0; instances--)
+            for (
+                var instances = application >= Application.Redrive ? 1 : 1 + _world.Random.Next(2);
+                instances > 0;
+                instances--
+            )
             {
                 var (transactionalId, isModern) = ($"{application}-{instances}", _world.Random.Chance(0.5));
                 Add(application, client =>
@@ -49,6 +56,24 @@ internal sealed class Workload(SimulatedCluster cluster, Swarm swarm, Ledger led
             }
         }
     }
+
+    internal bool HasOutputs(Application reader) =>
+        swarm.HasOutputs || reader is Application.Processor or Application.Redrive;
+
+    internal void Stop(Func<Application?, bool> selects) =>
+        _programs.FindAll(program => selects(program.Application)).ForEach(static program => program.Stop());
+
+    /// <summary>Starts the stopped programs in a random order.</summary>
+    internal Task ResumeAsync() =>
+        Task.WhenAll(
+            _programs
+                .FindAll(static program => program.IsStopped)
+                .Select(async program =>
+                {
+                    await _world.DelayAsync(_world.RandomTime(0, 2000));
+                    program.Resume();
+                })
+        );
 
     private void Add(Application? application, Func<KafkaClient, Task> run)
     {
@@ -65,12 +90,30 @@ internal sealed class Workload(SimulatedCluster cluster, Swarm swarm, Ledger led
             application == Application.ConsumerGroup || (application == Application.Processor && isModern)
                 ? new ConsumerProtocolMember(client, group, Topics.Events)
                 : new ClassicMember(client, group, Topics.Events);
+        var outputs = swarm
+            .PartitionsOf(Topics.Results)
+            .ConvertAll(partition => new IdempotentProducer(client, partition, ledger));
         return application switch
         {
             Application.Transfers => TransferAsync(client, producer),
             Application.Processor => new ExactlyOnceProcessor(member, producer, ledger).RunAsync(),
-            Application.Queue => new QueueWorker(client, group, Topics.Events, ledger).RunAsync(),
-            _ => new PlainConsumer(member, swarm.Habits, ledger).RunAsync(),
+            Application.Queue => new QueueWorker(client, group, Topics.Events, ledger)
+            {
+                WriteOutputs = swarm.HasOutputs
+                    ? records => outputs[records[0].Partition.Partition].WriteOutputsAsync(records)
+                    : null,
+                RejectChance = swarm.HasDeadLetters ? 0.3 : 0,
+            }.RunAsync(),
+            Application.Redrive => new Redrive(client, group, outputs[0], ledger).RunAsync(
+                swarm.PartitionsOf(Topics.Events)
+            ),
+            Application.Schemas => new SchemaClient(client, ledger.Schemas).RunAsync(() => MayWrite),
+            _ => new PlainConsumer(
+                member,
+                swarm.HasOutputs ? _world.Pick(outputs) : null,
+                swarm.Habits,
+                ledger
+            ).RunAsync(),
         };
     }
 

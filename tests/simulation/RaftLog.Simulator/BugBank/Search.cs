@@ -15,7 +15,7 @@ internal static class Search
     /// <summary>The default event budget per bug.</summary>
     private const long EventsMax = 3_000_000;
 
-    private static IEnumerable<PlantedBug> OwnBugs => Bank.Bugs.Where(static bug => bug.Model != Bank.WholeBrokers);
+    private static IEnumerable<PlantedBug> OwnBugs => Bank.Bugs.Where(static bug => bug.Model is null);
 
     internal static int Run(Arguments arguments)
     {
@@ -63,12 +63,12 @@ internal static class Search
             : arguments.First;
         for (var seed = firstSeed; found < arguments.Times && events < budget; seed += (ulong)arguments.Threads)
         {
-            var (totals, failures) = bug.Model is { } model
-                ? (model == ModelRun.Backups.Command ? ModelRun.Backups : ModelRun.Branches).Run(
-                    ReplayRun.Range(seed, arguments.Threads),
-                    arguments.Threads
-                )
-                : SeedRun.Run(seed, seed + (ulong)arguments.Threads - 1, EventsPerSeed, arguments.Threads);
+            var (totals, failures) = SeedRun.Run(
+                seed,
+                seed + (ulong)arguments.Threads - 1,
+                EventsPerSeed,
+                arguments.Threads
+            );
             events += totals.Events;
             found += failures.Count;
             if (first is null && failures.Count > 0)
@@ -78,7 +78,7 @@ internal static class Search
         planted.SetValue(null, false);
         Console.WriteLine(
             first is { } hit
-                ? $"{bug.Name}: {bug.Mistake}\n- Found by: `{hit.Violation.Split(':')[0]}`{(bug.Model is null ? "" : $" in `{bug.Model}`")}, seed {hit.Seed}, {eventsToFirst:N0} events"
+                ? $"{bug.Name}: {bug.Mistake}\n- Found by: `{hit.Violation.Split(':')[0]}`, seed {hit.Seed}, {eventsToFirst:N0} events"
                 : $"MISSED {bug.Name} in {events:N0} events, {watch.Elapsed.TotalSeconds:F0} s"
         );
         if (arguments.Times > 1 && found > 0)

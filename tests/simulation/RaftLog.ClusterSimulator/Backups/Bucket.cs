@@ -1,13 +1,14 @@
+using RaftLog.ClusterSimulator.Runtime;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Objects;
 
-namespace RaftLog.Simulator.Backups;
+namespace RaftLog.ClusterSimulator.Backups;
 
 /// <summary>Catalog rows of one partition, of which those below the log start offset do not count.</summary>
 internal sealed record Listing(RaftGroupId Group, IReadOnlyList<RemoteObject> Rows, Offset Start);
 
 /// <summary>The object store that all clusters share, and the checker's record of what they wrote to it.</summary>
-internal sealed class Bucket(EventLoop loop, RemoteStorageOptions options)
+internal sealed class Bucket(World world, RemoteStorageOptions options)
 {
     private readonly Dictionary<string, RemoteObject[]> _pages = [];
     private readonly Dictionary<string, (string Key, PartitionManifest Content)> _manifests = [];
@@ -16,9 +17,12 @@ internal sealed class Bucket(EventLoop loop, RemoteStorageOptions options)
     /// <summary>Raised with a key, and the name of the cluster or person that deletes the object.</summary>
     internal event Action<string, string>? Deleting;
 
-    internal EventLoop Loop => loop;
+    internal World World => world;
 
     internal RemoteStorageOptions Options => options;
+
+    /// <summary>The number of requests so far.</summary>
+    internal long Requests { get; set; }
 
     internal MemoryObjectStore Store { get; } = new();
 
@@ -34,7 +38,7 @@ internal sealed class Bucket(EventLoop loop, RemoteStorageOptions options)
     /// <summary>Returns a bucket with the same objects, in which a cluster affects no other cluster.</summary>
     internal Bucket Copy()
     {
-        var copy = new Bucket(loop, options) { _corrupt = [.. _corrupt] };
+        var copy = new Bucket(world, options) { _corrupt = [.. _corrupt] };
         foreach (var (key, content) in Store.Objects)
             copy.Store.Objects[key] = content;
         foreach (var (key, rows) in _pages)
@@ -44,7 +48,7 @@ internal sealed class Bucket(EventLoop loop, RemoteStorageOptions options)
 
     internal void Put(string key, byte[] content, string writer)
     {
-        loop.Note($"{writer} puts {key}");
+        world.Note($"{writer} puts {key}");
         Store.Objects[key] = content;
         _corrupt.Remove(key);
         if (Is(key, RemoteKeys.PageSuffix))
@@ -60,7 +64,7 @@ internal sealed class Bucket(EventLoop loop, RemoteStorageOptions options)
 
     internal void Delete(string key, string deleter)
     {
-        loop.Note($"{deleter} deletes {key}");
+        world.Note($"{deleter} deletes {key}");
         if (Store.Objects.ContainsKey(key))
             Deleting?.Invoke(key, deleter);
         Store.Objects.TryRemove(key, out _);

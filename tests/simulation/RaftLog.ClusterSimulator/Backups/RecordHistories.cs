@@ -1,13 +1,11 @@
 using System.Collections.Immutable;
+using RaftLog.ClusterSimulator.Clients;
+using RaftLog.ClusterSimulator.Runtime;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Reading;
 using RaftLog.Replication.Tiering;
-using RaftLog.Replication.Writing;
-using RaftLog.Simulation;
-using RaftLog.Simulator.Compaction;
 
-namespace RaftLog.Simulator.Backups;
+namespace RaftLog.ClusterSimulator.Backups;
 
 /// <summary>An acknowledged record. Its id is unique among all clusters, and travels in its timestamp.</summary>
 internal sealed record ModelRecord(int Id, Offset Offset, int Key, bool IsTombstone);
@@ -19,11 +17,11 @@ internal sealed record PartitionLedger(ImmutableList<ModelRecord> Records, Offse
 internal sealed record Reading(Offset Start, List<ModelRecord> Records, List<RemoteObject> Lost, bool IsCompacted);
 
 /// <summary>Writes and reads records, and knows for each record all records that preceded it in its history.</summary>
-internal sealed class RecordLedger(DeterministicRandom random)
+internal sealed class RecordHistories(DeterministicRandom random)
 {
     private const int Keys = 6;
 
-    private static readonly long EpochMs = EventLoop.Epoch.ToUnixTimeMilliseconds();
+    private static readonly long EpochMs = World.Epoch.ToUnixTimeMilliseconds();
 
     /// <summary>Outlasts a failure that the broker has cached during an outage of the store.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
@@ -34,11 +32,11 @@ internal sealed class RecordLedger(DeterministicRandom random)
     /// <summary>
     /// Writes a batch. Its last record is no tombstone, so compaction leaves a record that names the history.
     /// </summary>
-    internal void Write(ModelCluster cluster, Partition partition)
+    internal async Task WriteAsync(ModelCluster cluster, Partition partition)
     {
         var (ledger, end) = (cluster.Ledgers[partition.Id], partition.Status.HighWatermark);
         var (records, count) = (ledger.Records, 1 + random.Next(3));
-        var batch = new RecordBatchBuilder(new RecordBatchOptions());
+        var batch = new RecordBatchBuilder(RecordBatchOptions.Plain);
         for (var i = 0; i < count; i++)
         {
             var record = new ModelRecord(
@@ -55,58 +53,55 @@ internal sealed class RecordLedger(DeterministicRandom random)
             );
         }
 
-        var produced = new ProducedBatch
-        {
-            Payload = batch.ToPayload(cluster.Broker.Payloads),
-            RecordSpan = count,
-            ProducerId = -1,
-            ProducerEpoch = -1,
-            BaseSequence = -1,
-        };
-        cluster.Broker.Run(() => partition.Produce(produced, AckLevel.None, null, 0));
-        cluster.Bucket.Loop.RunUntil(() => partition.Status.HighWatermark == end + count, "a write");
+        var client = cluster.Admin.Client;
+        var response = await client.CallAsync<ProduceResponse>(
+            partition.Name,
+            Batches.Produce(client, partition.Name, batch),
+            9
+        );
+        if (response.Responses[0].PartitionResponses[0].BaseOffset != end.Value)
+            throw new ViolationException(
+                "RecordsStay",
+                $"{partition.Name} does not continue at {end}: {response.Error()}"
+            );
         cluster.Ledgers = cluster.Ledgers.SetItem(partition.Id, ledger with { Records = records });
     }
 
     /// <summary>Reads a partition as a consumer does.</summary>
-    internal Reading Read(ModelCluster cluster, Partition partition)
+    internal async Task<Reading> ReadAsync(ModelCluster cluster, Partition partition)
     {
         var reading = new Reading(partition.Status.LogStartOffset, [], [], partition.Settings.Compaction is not null);
         for (var next = reading.Start; next < partition.Status.HighWatermark; )
         {
-            var read = Fetch(cluster, partition, next);
-            if (read.Status == ReadStatus.StorageError && !cluster.FindLost(partition, next).Any())
+            var records = await FetchAsync(cluster, partition, next);
+            if (records is null && !cluster.FindLost(partition, next).Any())
             {
-                cluster.Bucket.Loop.Pass(RetryDelay, slack: TimeSpan.Zero);
-                read = Fetch(cluster, partition, next);
+                await cluster.Bucket.World.DelayAsync(RetryDelay);
+                records = await FetchAsync(cluster, partition, next);
             }
 
-            using var batches = read.Batches;
-            if (read.Status != ReadStatus.Ok || batches is null)
+            if (records is not var (found, end))
             {
                 reading.Lost.Add(
                     cluster.FindLost(partition, next).FirstOrDefault()
                         ?? throw new ViolationException(
                             "RecordsStay",
-                            $"{cluster.Name} cannot read offset {next} of {partition.Name}: {read.Status}"
+                            $"{cluster.Name} cannot read offset {next} of {partition.Name}: {cluster.Admin.Client.LastError}"
                         )
                 );
                 next = reading.Lost[^1].End.Offset;
                 continue;
             }
 
-            foreach (var batch in batches.Batches)
-            {
-                foreach (var found in KeyedRecord.AllOf(batch.Span).Where(each => each.Offset >= next))
-                    reading.Records.Add(
-                        _histories[(int)(found.TimestampMs - EpochMs)][^1] with
-                        {
-                            Offset = found.Offset,
-                        }
-                    );
-            }
-
-            next = batches.EndOffset;
+            reading.Records.AddRange(
+                found.Select(each =>
+                    _histories[(int)(each.TimestampMs - EpochMs)][^1] with
+                    {
+                        Offset = new(each.Offset),
+                    }
+                )
+            );
+            next = end;
         }
 
         return reading;
@@ -145,11 +140,17 @@ internal sealed class RecordLedger(DeterministicRandom random)
             throw new ViolationException(claim, $"{subject} starts at {reading.Start} instead of {ledger.Start}");
     }
 
-    private static PartitionRead Fetch(ModelCluster cluster, Partition partition, Offset from) =>
-        cluster.Broker.Await(() =>
-            partition.ReadFromDisk(from, 4000, atLeastOne: true, onlyStable: true)
-                is { Status: not ReadStatus.Remote } local
-                ? Task.FromResult(local)
-                : partition.Tiering.ReadAsync(from, 4000, atLeastOne: true, onlyStable: true)
-        );
+    /// <summary>Returns the next records and their end; null if the fetch does not advance.</summary>
+    private static async Task<(List<Record> Records, Offset End)?> FetchAsync(
+        ModelCluster cluster,
+        Partition partition,
+        Offset from
+    )
+    {
+        var reader = new PartitionReader(cluster.Admin.Client, partition.Name, from.Value);
+        var records = await reader.PollAsync();
+        return reader.HighWatermark is not null && reader.Position > from.Value
+            ? (records, new(reader.Position))
+            : null;
+    }
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using RaftLog.Replication.Tiering;
 
-namespace RaftLog.Simulator.Backups;
+namespace RaftLog.ClusterSimulator.Backups;
 
 /// <summary>Checks which objects are deleted, and which are left.</summary>
 internal static class ObjectClaims
@@ -32,7 +32,7 @@ internal static class ObjectClaims
                     .Concat(manifests.Select(static each => each.Listing))
                     .Any(listing => cluster.Bucket.Walk(listing, offset).Any(each => each.Key == key));
             if (isNeeded)
-                cluster.Bucket.Loop.Fail("NeededObjectsStay", $"{deleter} deletes {key}, which {cluster.Name} needs");
+                cluster.Bucket.World.Fail("NeededObjectsStay", $"{deleter} deletes {key}, which {cluster.Name} needs");
         }
     }
 

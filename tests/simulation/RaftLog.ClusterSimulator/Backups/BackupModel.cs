@@ -1,14 +1,11 @@
 using System.Collections.Immutable;
+using RaftLog.ClusterSimulator.Clients;
+using RaftLog.ClusterSimulator.Runtime;
 using RaftLog.Configs;
-using RaftLog.Coordination.Metadata;
 using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Reading;
 using RaftLog.Replication.Tiering;
-using RaftLog.Server.Cluster.Backup;
-using RaftLog.Simulation;
-using RaftLog.Storage.Objects;
 
-namespace RaftLog.Simulator.Backups;
+namespace RaftLog.ClusterSimulator.Backups;
 
 /// <summary>
 /// Draws the actions of operators, producers and faults for several clusters that share a bucket (ADR 0035).
@@ -22,24 +19,27 @@ internal sealed partial class BackupModel
     /// <summary>A deleted topic can hold a source, which is found unused and deleted by later daily sweeps.</summary>
     private const int GarbageLongDelaysMax = 5;
 
+    /// <summary>A broker that sends the store no request for this long has finished its work.</summary>
+    private static readonly TimeSpan IdleTime = TimeSpan.FromMilliseconds(40);
+
     private static readonly string[] Names = ["a", "b", "c", "d"];
     private static readonly string[] DamagedKinds = [".log", ".log", ".page", ".manifest", ".metadata", ".history"];
 
     private readonly DeterministicRandom _random;
-    private readonly EventLoop _loop;
+    private readonly World _world;
     private readonly Bucket _bucket;
-    private readonly RecordLedger _records;
+    private readonly RecordHistories _records;
     private readonly List<ModelCluster> _clusters = [];
     private readonly List<ClusterSnapshot> _snapshots = [];
     private readonly HashSet<string> _takenOver = [];
     private int _started;
 
-    private BackupModel(ulong seed, TextWriter? trace)
+    private BackupModel(World world)
     {
-        (_random, _loop) = (new DeterministicRandom(seed), new EventLoop(trace));
+        (_random, _world) = (world.Random.Fork(), world);
         var deleteDelay = TimeSpan.FromMinutes(Pick([4, 10, 20]));
         _bucket = new Bucket(
-            _loop,
+            _world,
             new RemoteStorageOptions
             {
                 DeleteDelay = deleteDelay,
@@ -51,110 +51,97 @@ internal sealed partial class BackupModel
             }
         );
         _bucket.Deleting += (key, deleter) => ObjectClaims.CheckDeletion(_clusters, key, deleter);
-        _records = new RecordLedger(_random.Fork());
+        _records = new RecordHistories(_random.Fork());
     }
 
     private RemoteStorageOptions Options => _bucket.Options;
 
     private List<ModelCluster> Running => _clusters.FindAll(static each => each.IsRunning);
 
-    internal static Outcome Run(ulong seed, TextWriter? trace = null)
+    internal static async Task RunAsync(World world)
     {
-        var model = new BackupModel(seed, trace);
-        string? violation = null;
-        try
-        {
-            model.RunSteps();
-            model.CollectGarbage();
-        }
-        catch (Exception e)
-        {
-            violation = e is ViolationException ? e.Message : $"NothingThrows: {e}";
-        }
-
-        return new Outcome(violation, model._loop.TraceHash, model._loop.Statistics);
+        var model = new BackupModel(world);
+        await model.RunStepsAsync();
+        await model.CollectGarbageAsync();
     }
 
-    /// <summary>Runs an operator's command. Returns the reason that it was rejected, or null.</summary>
-    private static string? Attempt(ModelCluster cluster, Action command)
-    {
-        try
-        {
-            command();
-            return null;
-        }
-        catch (Exception e) when (e is BackupException || (e is ObjectStoreException && !cluster.IsConnected))
-        {
-            cluster.Bucket.Loop.Note($"{cluster.Name} rejects the command: {e.Message}");
-            return e.Message;
-        }
-    }
-
-    private void RunSteps()
+    private async Task RunStepsAsync()
     {
         // Each seed leaves out some kinds of steps, so that the others meet more often.
-        (int Weight, Action<ModelCluster> Step)[] kinds =
+        (int Weight, Func<ModelCluster, Task> Step)[] kinds =
         [
-            (12, Write),
-            (8, _ => PassTime()),
-            (5, BackUp),
-            (3, _ => RestoreCluster()),
-            (Sometimes(4), Trim),
-            (Sometimes(2), CreateTopic),
-            (Sometimes(2), DeleteTopic),
-            (Sometimes(3), Restart),
-            (Sometimes(2), Stop),
-            (Sometimes(2), _ => Return()),
-            (Sometimes(2), RollBack),
-            (Sometimes(1), _ => StartCopy()),
-            (Sometimes(2), TakeOver),
-            (Sometimes(3), RestoreTopic),
-            (Sometimes(2), Detach),
-            (Sometimes(1), DeleteUnusedFolder),
-            (Sometimes(2), SkipLost),
-            (Sometimes(3), ToggleOutage),
-            (_random.Chance(0.5) ? 3 : 0, _ => DamageObject()),
+            (12, WriteAsync),
+            (8, _ => PassTimeAsync()),
+            (5, BackUpAsync),
+            (3, _ => RestoreClusterAsync()),
+            (Sometimes(4), TrimAsync),
+            (Sometimes(2), CreateTopicAsync),
+            (Sometimes(2), DeleteTopicAsync),
+            (Sometimes(3), RestartAsync),
+            (Sometimes(2), AtOnce(Stop)),
+            (Sometimes(2), _ => ReturnAsync()),
+            (Sometimes(2), RollBackAsync),
+            (Sometimes(1), _ => StartCopyAsync()),
+            (Sometimes(2), TakeOverAsync),
+            (Sometimes(3), RestoreTopicAsync),
+            (Sometimes(2), DetachAsync),
+            (Sometimes(1), DeleteUnusedFolderAsync),
+            (Sometimes(2), SkipLostAsync),
+            (Sometimes(3), AtOnce(ToggleOutage)),
+            (_random.Chance(0.5) ? 3 : 0, AtOnce(_ => DamageObject())),
         ];
-        Action<ModelCluster>[] steps = [.. kinds.SelectMany(static each => Enumerable.Repeat(each.Step, each.Weight))];
-        var first = StartCluster(ModelCluster.NewDisk(_random.NextUInt64()));
-        CreateTopic(first);
-        CreateTopic(first);
+        Func<ModelCluster, Task>[] steps =
+        [
+            .. kinds.SelectMany(static each => Enumerable.Repeat(each.Step, each.Weight)),
+        ];
+        var first = AddCluster(ModelCluster.NewDisk(_random.NextUInt64()));
+        await first.StartAsync();
+        await CreateTopicAsync(first);
+        await CreateTopicAsync(first);
         for (var i = 0; i < Steps; i++)
         {
             if (Running.Count == 0 && _random.Chance(0.7))
-                RestoreCluster();
+                await RestoreClusterAsync();
             if (Running.Count == 0)
-                Return();
-            Pick(steps)(Pick(Running));
+                await ReturnAsync();
+            await Pick(steps)(Pick(Running));
         }
 
         int Sometimes(int weight) => _random.Chance(0.75) ? weight : 0;
+
+        static Func<ModelCluster, Task> AtOnce(Action<ModelCluster> step) =>
+            cluster =>
+            {
+                step(cluster);
+                return Task.CompletedTask;
+            };
     }
 
     private T Pick<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
 
-    private void Step(string kind, string detail)
-    {
-        _loop.Statistics.Sometimes(kind);
-        _loop.Note($"== {kind}: {detail}");
-    }
-
-    private ModelCluster StartCluster(ClusterSnapshot origin)
+    private ModelCluster AddCluster(ClusterSnapshot origin)
     {
         if (Running.Count == RunningMax)
             Stop(Pick(Running));
-        var cluster = new ModelCluster($"cluster{++_started}", _bucket, origin, _random.Fork())
-        {
-            TakenOver = _takenOver,
-        };
+        var cluster = new ModelCluster($"cluster{++_started}", _bucket, origin) { TakenOver = _takenOver };
         _clusters.Add(cluster);
-        cluster.Start();
         return cluster;
     }
 
-    private void Pass(TimeSpan duration) => _loop.Pass(duration, slack: Options.DeleteDelay / 8);
+    /// <summary>Lets time pass. The brokers are paused whenever they are idle, which makes idle hours cheap.</summary>
+    private async Task PassAsync(TimeSpan duration)
+    {
+        for (var end = _world.Now + duration; _world.Now < end; )
+        {
+            var pause = TimeSpan.FromTicks(Math.Min((end - _world.Now).Ticks, Options.DeleteDelay.Ticks / 8));
+            Running.ForEach(cluster => cluster.Machine.Pause(pause));
+            await _world.DelayAsync(pause);
+            for (long? seen = null; seen != _bucket.Requests; await _world.DelayAsync(IdleTime))
+                seen = _bucket.Requests;
+        }
+    }
 
-    private void PassTime()
+    private async Task PassTimeAsync()
     {
         var limit = _random.Next(20) switch
         {
@@ -164,20 +151,20 @@ internal sealed partial class BackupModel
             _ => Options.UploadInterval,
         };
         var duration = limit * (0.5 + (_random.Next(50) / 100.0));
-        Step("wait", $"{duration}");
+        _world.Count("wait", $"{duration}");
 
         // Failed requests are expensive to simulate, and a stopped cluster is as silent.
         foreach (var cluster in duration > Options.LongDelay / 2 ? _clusters : [])
             cluster.RequestsUntilOutage = null;
-        Pass(duration);
+        await PassAsync(duration);
     }
 
-    private void CreateTopic(ModelCluster cluster)
+    private async Task CreateTopicAsync(ModelCluster cluster)
     {
         var name = Pick(Names);
         if (cluster.Image.TopicsByName.Count >= TopicsMax || cluster.Image.TopicsByName.ContainsKey(name))
             return;
-        Dictionary<string, string?> configs = new()
+        Dictionary<string, string> configs = new()
         {
             [TopicConfigs.RemoteStorageEnable] = "true",
             [TopicConfigs.RetentionMs] = "-1",
@@ -188,56 +175,47 @@ internal sealed partial class BackupModel
             configs[TopicConfigs.LocalRetentionBytes] = "0";
         if (kind == "compacted")
             (configs[TopicConfigs.CleanupPolicy], configs[TopicConfigs.DeleteRetentionMs]) = ("compact", "1000");
-        var topic = new NewTopic
-        {
-            Name = name,
-            Id = cluster.Broker.Metadata.NewTopicId(),
-            Partitions = Pick([1, 1, 2]),
-            ReplicationFactor = 1,
-            Configs = [.. configs],
-        };
-        Step("create topic", $"{cluster.Name} {name} {topic.Id.ToKafkaString()} {kind}");
-        Decide(cluster, machine => machine.DecideCreateTopics([topic], validateOnly: false));
-        foreach (
-            var group in cluster
-                .Image.TopicsById[topic.Id]
-                .Partitions.Select(each => new RaftGroupId(topic.Id, each.Index))
-        )
+        _world.Count("create topic", $"{cluster.Name} {name} {kind}");
+        await cluster.Admin.CreateTopicAsync(
+            name,
+            Pick([1, 1, 2]),
+            replicas: 1,
+            configs.Select(static each => (each.Key, each.Value))
+        );
+        var topic = cluster.Image.TopicsByName[name];
+        foreach (var group in topic.Partitions.Select(each => new RaftGroupId(topic.Id, each.Index)))
             cluster.Ledgers = cluster.Ledgers.Add(group, new PartitionLedger([], Offset.Zero));
     }
 
-    private void DeleteTopic(ModelCluster cluster)
+    private async Task DeleteTopicAsync(ModelCluster cluster)
     {
         if (cluster.Image.TopicsByName.IsEmpty)
             return;
         var topic = Pick([.. cluster.Image.TopicsByName.Values]);
-        Step("delete topic", $"{cluster.Name} {topic.Name}");
+        _world.Count("delete topic", $"{cluster.Name} {topic.Name}");
         _deletedTopics.Add(topic.Id);
-        Decide(cluster, machine => machine.DecideDeleteTopics([new TopicToDelete(null, topic.Id)]));
+        Invariant.Check((await cluster.Admin.TryDeleteTopicAsync(topic.Name)).Error() == ErrorCode.None);
     }
 
-    private static void Decide<T>(ModelCluster cluster, Func<MetadataMachine, Decision<T>> decide) =>
-        cluster.Broker.Run(() => cluster.Broker.Metadata.Decide(decide));
-
     /// <summary>Returns the partitions that have a ledger, after reading those that a restore has created.</summary>
-    private List<Partition> KnownPartitions(ModelCluster cluster)
+    private async Task<List<Partition>> KnownPartitionsAsync(ModelCluster cluster)
     {
         if (cluster.IsConnected)
         {
-            _loop.RunUntil(() => !cluster.Broker.IsRestoring, "the restore of a replica");
-            foreach (var partition in cluster.Broker.Partitions.Where(each => !cluster.Ledgers.ContainsKey(each.Id)))
-                Adopt(cluster, partition, isComplete: false);
+            await cluster.AwaitPartitionsAsync();
+            foreach (var partition in cluster.Partitions.Where(each => !cluster.Ledgers.ContainsKey(each.Id)))
+                await AdoptAsync(cluster, partition, isComplete: false);
         }
 
-        return cluster.Broker.Partitions.FindAll(each => cluster.Ledgers.ContainsKey(each.Id));
+        return cluster.Partitions.FindAll(each => cluster.Ledgers.ContainsKey(each.Id));
     }
 
-    private void Write(ModelCluster cluster)
+    private async Task WriteAsync(ModelCluster cluster)
     {
         if (cluster.Image.TopicsByName.IsEmpty)
-            CreateTopic(cluster);
-        Step("write", cluster.Name);
-        var (partitions, isSlow) = (KnownPartitions(cluster), _random.Chance(0.15));
+            await CreateTopicAsync(cluster);
+        _world.Count("write", cluster.Name);
+        var (partitions, isSlow) = (await KnownPartitionsAsync(cluster), _random.Chance(0.15));
 
         // Slow producers leave small objects, which are merged.
         for (var rounds = isSlow ? 10 : 1; rounds > 0; rounds--)
@@ -245,32 +223,35 @@ internal sealed partial class BackupModel
             foreach (var partition in partitions)
             {
                 for (var batches = _random.Next(isSlow ? 3 : 10); batches > 0; batches--)
-                    _records.Write(cluster, partition);
+                    await _records.WriteAsync(cluster, partition);
             }
 
             if (isSlow)
-                Pass(Options.UploadInterval);
+                await PassAsync(Options.UploadInterval);
         }
     }
 
-    private void Trim(ModelCluster cluster)
+    private async Task TrimAsync(ModelCluster cluster)
     {
-        if (KnownPartitions(cluster).FindAll(static each => each.Settings.Compaction is null) is not [_, ..] partitions)
+        if (
+            (await KnownPartitionsAsync(cluster)).FindAll(static each => each.Settings.Compaction is null)
+            is not [_, ..] partitions
+        )
             return;
         var partition = Pick(partitions);
         var (start, end) = (partition.Status.LogStartOffset, partition.Status.HighWatermark);
         var before = _random.Chance(0.3) ? end : start + _random.NextInt64(end - start + 1);
-        Step("trim", $"{cluster.Name} {partition.Name} before {before}");
-        Invariant.Check(cluster.Broker.Await(() => partition.TrimAsync(before)).Status == ReadStatus.Ok);
+        _world.Count("trim", $"{cluster.Name} {partition.Name} before {before}");
+        Invariant.Check((await cluster.Admin.TrimAsync(partition.Name, before.Value)).Error() == ErrorCode.None);
         cluster.Ledgers = cluster.Ledgers.SetItem(partition.Id, cluster.Ledgers[partition.Id] with { Start = before });
         _trimmed[partition.Id] = Offset.Max(before, _trimmed.GetValueOrDefault(partition.Id));
     }
 
-    private void CheckRecords(ModelCluster cluster)
+    private async Task CheckRecordsAsync(ModelCluster cluster)
     {
-        foreach (var partition in cluster.IsConnected ? KnownPartitions(cluster) : [])
+        foreach (var partition in cluster.IsConnected ? await KnownPartitionsAsync(cluster) : [])
         {
-            var reading = _records.Read(cluster, partition);
+            var reading = await _records.ReadAsync(cluster, partition);
             _records.Compare(
                 "RecordsStay",
                 $"{partition.Name} of {cluster.Name}",
@@ -282,55 +263,56 @@ internal sealed partial class BackupModel
 
     private void Stop(ModelCluster cluster)
     {
-        Step("stop", cluster.Name);
+        _world.Count("stop", cluster.Name);
         _snapshots.Add(cluster.Stop());
     }
 
-    private void Restart(ModelCluster cluster)
+    private async Task RestartAsync(ModelCluster cluster)
     {
         Stop(cluster);
-        Resume(cluster);
+        await ResumeAsync(cluster);
     }
 
-    private void Return()
+    private async Task ReturnAsync()
     {
         if (Running.Count < RunningMax && _clusters.FindAll(static each => !each.IsRunning) is [_, ..] stopped)
-            Resume(Pick(stopped));
+            await ResumeAsync(Pick(stopped));
     }
 
-    private void Resume(ModelCluster cluster)
+    private async Task ResumeAsync(ModelCluster cluster)
     {
-        Step("start", cluster.Name);
-        cluster.Start();
+        _world.Count("start", cluster.Name);
         NoteFork(cluster);
+        await cluster.StartAsync();
         if (_random.Chance(0.5))
-            CheckRecords(cluster);
+            await CheckRecordsAsync(cluster);
     }
 
     /// <summary>
     /// The abandoned history remains as a stopped cluster, whose backup must stay, and which may return.
     /// </summary>
-    private void RollBack(ModelCluster cluster)
+    private async Task RollBackAsync(ModelCluster cluster)
     {
         var folders = new[] { cluster.BackupId, cluster.Image.Backup?.PreviousId };
-        if (_snapshots.FindAll(each => folders.Contains(each.Metadata.Image.Backup?.Id ?? "")) is not [_, ..] earlier)
+        if (_snapshots.FindAll(each => folders.Contains(each.Image.Backup?.Id ?? "")) is not [_, ..] earlier)
             return;
         Stop(cluster);
-        Fork("roll back", Pick(earlier));
+        await ForkAsync("roll back", Pick(earlier));
     }
 
-    private void StartCopy()
+    private async Task StartCopyAsync()
     {
         if (_snapshots.Count > 0)
-            Fork("start copy", Pick(_snapshots));
+            await ForkAsync("start copy", Pick(_snapshots));
     }
 
-    private void Fork(string kind, ClusterSnapshot snapshot)
+    private async Task ForkAsync(string kind, ClusterSnapshot snapshot)
     {
-        var cluster = StartCluster(snapshot);
-        Step(kind, $"{cluster.Name} in {cluster.BackupId} at revision {cluster.Image.Backup?.Revision.Number}");
+        var cluster = AddCluster(snapshot);
+        _world.Count(kind, $"{cluster.Name} in {cluster.BackupId} at revision {cluster.Image.Backup?.Revision.Number}");
         cluster.IsForked = true;
         NoteFork(cluster);
+        await cluster.StartAsync();
     }
 
     /// <summary>
@@ -346,7 +328,7 @@ internal sealed partial class BackupModel
     private void ToggleOutage(ModelCluster cluster)
     {
         cluster.RequestsUntilOutage = cluster.IsConnected && _random.Chance(0.6) ? _random.Next(100) : null;
-        Step("outage", $"{cluster.Name} after {cluster.RequestsUntilOutage} requests");
+        _world.Count("outage", $"{cluster.Name} after {cluster.RequestsUntilOutage} requests");
     }
 
     private void DamageObject()
@@ -357,7 +339,7 @@ internal sealed partial class BackupModel
         var (key, removes) = (Pick(keys), _random.Chance(0.5));
         if (_random.Chance(0.5))
             key = keys.FindLast(each => Path.GetDirectoryName(each) == Path.GetDirectoryName(key)) ?? key;
-        Step(removes ? "remove object" : "corrupt object", key);
+        _world.Count(removes ? "remove object" : "corrupt object", key);
         if (removes)
             _bucket.Store.Objects.TryRemove(key, out _);
         else
@@ -371,42 +353,43 @@ internal sealed partial class BackupModel
     /// <summary>
     /// Keeps one cluster, which takes over its sources, and waits until only needed objects are left.
     /// </summary>
-    private void CollectGarbage()
+    private async Task CollectGarbageAsync()
     {
         foreach (var cluster in _clusters.ToList())
         {
             cluster.RequestsUntilOutage = null;
             if (cluster.IsRunning)
-                CheckRecords(cluster);
+                await CheckRecordsAsync(cluster);
         }
 
         if (Running.Count == 0)
-            Return();
+            await ReturnAsync();
         var survivor = Pick(Running);
         Running.FindAll(each => each != survivor).ForEach(Stop);
         _clusters.RemoveAll(each => each != survivor);
-        SkipLost(survivor);
-        if (TryBackUp(survivor, Verified) is not { Incomplete: [] })
+        await SkipLostAsync(survivor);
+        if (await TryBackUpAsync(survivor) is not { Incomplete: [] })
             return;
-        Step("collect garbage", survivor.Name);
+        _world.Count("collect garbage", survivor.Name);
         foreach (var source in survivor.Image.Backup?.Sources ?? [])
-            TakeOver(survivor, source);
+            await TakeOverAsync(survivor, source);
         var kept = survivor.Image.Backup?.TakenOver.Add(survivor.BackupId ?? "") ?? ImmutableArray<string>.Empty;
-        _bucket.Folders.Except(kept).ToList().ForEach(DeleteFolder);
+        foreach (var id in _bucket.Folders.Except(kept))
+            await DeleteFolderAsync(id);
 
-        var deadline = _loop.Now + (Options.LongDelay * GarbageLongDelaysMax);
+        var deadline = _world.Now + (Options.LongDelay * GarbageLongDelaysMax);
         var folder = survivor.BackupId;
         while (ObjectClaims.FindGarbage(survivor) is { } garbage)
         {
             // The manifests of a failed restore can cause a renewal, and the old folder then holds what they list.
             if (folder is not null && survivor.BackupId != folder)
-                TakeOver(survivor, folder);
+                await TakeOverAsync(survivor, folder);
             folder = survivor.BackupId;
-            if (_loop.Now > deadline)
+            if (_world.Now > deadline)
                 throw new ViolationException("GarbageIsDeleted", $"{survivor.Name} keeps {garbage}");
-            Pass(Options.LongDelay / 4);
+            await PassAsync(Options.LongDelay / 4);
         }
 
-        CheckRecords(survivor);
+        await CheckRecordsAsync(survivor);
     }
 }

@@ -1,0 +1,35 @@
+using RaftLog.ClusterSimulator.Backups;
+using RaftLog.ClusterSimulator.Runtime;
+using RaftLog.ClusterSimulator.Seeds;
+
+namespace RaftLog.ClusterSimulator;
+
+/// <summary>A generator of runs. The command line and the bug bank use its name.</summary>
+internal sealed record Model(string Name, Func<World, Task> Scenario)
+{
+    /// <summary>The first is the default.</summary>
+    internal static IReadOnlyList<Model> All { get; } =
+    [
+        new("brokers", static world => SeedRun.RunAsync(world)),
+        new("elections", static world => SeedRun.RunAsync(world, Incident.LostMajority)),
+        new("restores", static world =>
+            SeedRun.RunAsync(world, Incident.ClusterRestore, Incident.TopicRestore, Incident.Rollback)
+        ),
+        new("promotions", static world => SeedRun.RunAsync(world, Incident.Promotion)),
+        new("backups", BackupModel.RunAsync),
+    ];
+
+    /// <summary>The violation is null if the seed has passed.</summary>
+    internal async Task<(World World, Violation? Violation)> RunAsync(ulong seed, TextWriter? trace = null)
+    {
+        var world = new World(seed, trace);
+        try
+        {
+            return (world, await world.RunAsync(() => Scenario(world)));
+        }
+        catch (Exception e)
+        {
+            return (world, (e as ViolationException)?.Violation ?? new("NothingThrows", $"{e}"));
+        }
+    }
+}
