@@ -31,6 +31,7 @@ internal sealed class BrokerProcess
             Random = new SeededRandomSource(world.Random.Fork()),
             BootId = $"boot-{machine.Boots}",
             FormatLevelMax = cluster.FormatLevelMax,
+            PoisonsPayloads = true,
             Sessions = cluster.Sessions,
             ObjectStore = cluster.OpenStore?.Invoke(Time),
             TuneTiering = cluster.TuneTiering,
