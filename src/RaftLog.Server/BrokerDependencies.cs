@@ -10,6 +10,7 @@ using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.Hosting;
 using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.Observability;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Objects;
 
@@ -75,7 +76,7 @@ public sealed class BrokerDependencies
     internal RandomSource Random { get; init; } = RandomSource.System;
 
     /// <summary>Creates the listeners for clients and the admin API. Null selects sockets.</summary>
-    internal Func<ILoggerFactory, IUnboundEndpoints>? OpenEndpoints { get; init; }
+    internal Func<BrokerMetrics, IBrokerHealth, ILoggerFactory, IUnboundEndpoints>? OpenEndpoints { get; init; }
 
     /// <summary>
     /// Opens the disk rooted at an absolute path. Null selects the real filesystem. Not called for an in-memory broker.

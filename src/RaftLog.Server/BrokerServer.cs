@@ -195,7 +195,7 @@ public sealed class BrokerServer : IAsyncDisposable
         var listensToPeers = !PeerListener.IsStandalone(options) && dependencies.OpenPeerNetwork is null;
         var endpointsTask = Task.Run(
             () =>
-                dependencies.OpenEndpoints?.Invoke(loggers)
+                dependencies.OpenEndpoints?.Invoke(metrics, health, loggers)
                 ?? new UnboundEndpoints(options, limits, listensToPeers, metrics, health, time, loggers)
                 {
                     RequestFaults = dependencies.RequestFaults,

@@ -2,21 +2,22 @@ using System.Text;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
-using RaftLog.TestKit.Brokers;
 
-namespace RaftLog.Server.Tests;
+namespace RaftLog.TestKit.Brokers;
 
 /// <summary>Helpers to build and read batches, produce requests and fetches.</summary>
 internal static class Batches
 {
     internal static byte[] Of(params string[] values) => Of(new RecordBatchOptions(), values);
 
-    internal static byte[] Of(RecordBatchOptions options, params string[] values)
+    internal static byte[] Of(RecordBatchOptions options, params string[] values) =>
+        At(TimeProvider.System.GetUtcNow(), options, values);
+
+    internal static byte[] At(DateTimeOffset time, RecordBatchOptions options, params string[] values)
     {
         var builder = new RecordBatchBuilder(options);
-        var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (var value in values)
-            builder.Append(nowMs, default, Encoding.UTF8.GetBytes(value));
+            builder.Append(time.ToUnixTimeMilliseconds(), default, Encoding.UTF8.GetBytes(value));
         return builder.ToArray();
     }
 

@@ -14,10 +14,13 @@ namespace RaftLog.TestKit.Brokers;
 /// </summary>
 internal sealed class RawClient : IDisposable
 {
-    private readonly Socket _socket;
+    private readonly Socket? _socket;
     private readonly Stream _stream;
     private readonly CancellationToken? _cancel;
     private int _correlationId;
+
+    /// <summary>Uses a connection without a socket, and disposes it.</summary>
+    public RawClient(Stream stream) => _stream = stream;
 
     private RawClient(Socket socket, Stream? stream = null, CancellationToken? cancel = null)
     {
@@ -190,12 +193,13 @@ internal sealed class RawClient : IDisposable
         );
 
     /// <summary>Half-closes the connection. Responses can still be read.</summary>
-    public void FinishSending() => _socket.Shutdown(SocketShutdown.Send);
+    public void FinishSending() =>
+        (_socket ?? throw new NotSupportedException("Only a socket can be half-closed.")).Shutdown(SocketShutdown.Send);
 
     public void Dispose()
     {
         _stream.Dispose();
-        _socket.Dispose();
+        _socket?.Dispose();
     }
 
     private static async Task<Socket> ConnectSocketAsync(

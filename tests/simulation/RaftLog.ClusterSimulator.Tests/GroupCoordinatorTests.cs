@@ -1,9 +1,8 @@
 using System.Globalization;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.TestKit.Brokers;
 
-namespace RaftLog.Server.Tests.Integration;
+namespace RaftLog.ClusterSimulator.Tests;
 
 /// <summary>
 /// Group coordinators in a cluster: state after a leadership change, and lag metrics for partitions on other brokers.
@@ -15,118 +14,120 @@ public sealed class GroupCoordinatorTests
     private const short FetchVersion = 8;
 
     [Fact]
-    public async Task A_commit_that_reached_no_majority_is_refused_and_forgotten_with_the_leadership()
-    {
-        await using var cluster = await BrokerCluster.FormedAsync(3);
-        await cluster.CreateAsync("orders", 1);
-        await CommitAtCoordinatorAsync(cluster, 1);
-        var before = await CoordinatorAsync(cluster);
-
-        cluster.Network.Isolate(before, [.. Others(before)]);
-        var rejected = CommitAsync(cluster[before], 2);
-        Assert.Equal((ErrorCode.None, 1), await FetchAtCoordinatorAsync(cluster, except: before));
-        await CommitAtCoordinatorAsync(cluster, 3, except: before);
-        cluster.Network.Heal();
-
-        Assert.NotEqual(
-            ErrorCode.None,
-            await rejected.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken)
-        );
-        Assert.Equal((ErrorCode.None, 3), await FetchAsync(cluster[before]));
-        Assert.Equal((ErrorCode.None, 3), await FetchAtCoordinatorAsync(cluster));
-    }
-
-    [Fact]
-    public async Task OffsetFetch_succeeds_at_every_broker_while_the_coordinator_moves()
-    {
-        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
-        await cluster.CreateAsync("orders", 1);
-        await CommitAtCoordinatorAsync(cluster, 1);
-        var before = await CoordinatorAsync(cluster);
-
-        var drain = cluster[before].Node.Host.DrainAsync(BrokerCluster.WaitTimeout);
-        var isLastRound = false;
-        while (!isLastRound)
+    public Task A_commit_that_reached_no_majority_is_refused_and_forgotten_with_the_leadership() =>
+        SimulateAsync(async () =>
         {
-            isLastRound = drain.IsCompleted;
-            foreach (var broker in cluster.Brokers)
-                Assert.Equal((ErrorCode.None, 1), await FetchAsync(broker));
-        }
+            var cluster = await ScenarioCluster.FormedAsync(3);
+            await cluster.CreateAsync("orders", 1);
+            await CommitAtCoordinatorAsync(cluster, 1);
+            var before = await CoordinatorAsync(cluster);
 
-        Assert.Equal(0, await drain);
-        Assert.Equal(ErrorCode.NotCoordinator, await CommitAsync(cluster[before], 2));
-    }
+            cluster.Network.Isolate(before, [.. Others(before)]);
+            var rejected = CommitAsync(cluster[before], 2);
+            Assert.Equal((ErrorCode.None, 1), await FetchAtCoordinatorAsync(cluster, except: before));
+            await CommitAtCoordinatorAsync(cluster, 3, except: before);
+            cluster.Network.Heal();
 
-    [Fact]
-    public async Task An_isolated_coordinator_returns_no_offsets_though_it_has_not_stepped_down()
-    {
-        await using var cluster = await BrokerCluster.FormedAsync(3);
-        await cluster.CreateAsync("orders", 1);
-        await CommitAtCoordinatorAsync(cluster, 1);
-        var before = await CoordinatorAsync(cluster);
-        using var client = await RawClient.ConnectAsync(cluster[before].KafkaEndpoints[0]);
-
-        // The coordinator steps down after an election timeout. The request arrives well before that.
-        cluster.Network.Isolate(before, [.. Others(before)]);
-
-        Assert.Equal(ErrorCode.NotCoordinator, (await FetchAsync(client)).Error);
-    }
+            Assert.NotEqual(ErrorCode.None, await rejected.WithTimeoutAsync());
+            Assert.Equal((ErrorCode.None, 3), await FetchAsync(cluster[before]));
+            Assert.Equal((ErrorCode.None, 3), await FetchAtCoordinatorAsync(cluster));
+        });
 
     [Fact]
-    public async Task The_next_coordinator_has_everything_that_was_committed_and_the_one_before_loads_it_again()
-    {
-        await using var cluster = await BrokerCluster.FormedAsync(3);
-        await cluster.CreateAsync("orders", 1);
-        for (var round = 1; round <= 3; round++)
+    public Task OffsetFetch_succeeds_at_every_broker_while_the_coordinator_moves() =>
+        SimulateAsync(async () =>
         {
-            Assert.Equal(round == 1 ? -1 : (round - 1) * 10, (await FetchAtCoordinatorAsync(cluster)).Position);
-            for (var i = 1; i <= 10; i++)
-                await CommitAtCoordinatorAsync(cluster, ((round - 1) * 10) + i);
+            var cluster = await ScenarioCluster.FormedAsync(3);
+            await cluster.CreateAsync("orders", 1);
+            await CommitAtCoordinatorAsync(cluster, 1);
+            var before = await CoordinatorAsync(cluster);
 
+            var drain = cluster[before].Node.Host.DrainAsync(WaitTimeout);
+            var isLastRound = false;
+            while (!isLastRound)
+            {
+                isLastRound = drain.IsCompleted;
+                foreach (var broker in cluster.Brokers)
+                    Assert.Equal((ErrorCode.None, 1), await FetchAsync(broker));
+            }
+
+            Assert.Equal(0, await drain);
+            Assert.Equal(ErrorCode.NotCoordinator, await CommitAsync(cluster[before], 2));
+        });
+
+    [Fact]
+    public Task An_isolated_coordinator_returns_no_offsets_though_it_has_not_stepped_down() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await ScenarioCluster.FormedAsync(3);
+            await cluster.CreateAsync("orders", 1);
+            await CommitAtCoordinatorAsync(cluster, 1);
+            var before = await CoordinatorAsync(cluster);
+            using var client = cluster[before].Connect();
+
+            // The coordinator steps down after an election timeout. The request arrives well before that.
+            cluster.Network.Isolate(before, [.. Others(before)]);
+
+            Assert.Equal(ErrorCode.NotCoordinator, (await FetchAsync(client)).Error);
+        });
+
+    [Fact]
+    public Task The_next_coordinator_has_everything_that_was_committed_and_the_one_before_loads_it_again() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await ScenarioCluster.FormedAsync(3);
+            await cluster.CreateAsync("orders", 1);
+            for (var round = 1; round <= 3; round++)
+            {
+                Assert.Equal(round == 1 ? -1 : (round - 1) * 10, (await FetchAtCoordinatorAsync(cluster)).Position);
+                for (var i = 1; i <= 10; i++)
+                    await CommitAtCoordinatorAsync(cluster, ((round - 1) * 10) + i);
+
+                var coordinator = await CoordinatorAsync(cluster);
+                cluster.Kill(coordinator);
+                Assert.Equal((ErrorCode.None, round * 10), await FetchAtCoordinatorAsync(cluster, except: coordinator));
+                await cluster.StartAsync(coordinator);
+            }
+        });
+
+    [Fact]
+    public Task Lag_is_shown_by_the_coordinator_for_every_partition_regardless_of_its_leader() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await ScenarioCluster.FormedAsync(3, hasLongTimeouts: true);
+            for (var i = 0; i < 6; i++)
+                await cluster.CreateAsync(Name(i), (i % 3) + 1);
             var coordinator = await CoordinatorAsync(cluster);
-            await cluster.KillAsync(coordinator);
-            Assert.Equal((ErrorCode.None, round * 10), await FetchAtCoordinatorAsync(cluster, except: coordinator));
-            await cluster.StartAsync(coordinator);
-        }
-    }
+            for (var i = 0; i < 6; i++)
+            {
+                await ProduceAsync(cluster, Name(i), records: 10);
+                Assert.Equal(ErrorCode.None, await CommitAsync(cluster[coordinator], i, Name(i)));
+            }
 
-    [Fact]
-    public async Task Lag_is_shown_by_the_coordinator_for_every_partition_regardless_of_its_leader()
-    {
-        await using var cluster = await BrokerCluster.FormedAsync(3, isSteady: true);
-        for (var i = 0; i < 6; i++)
-            await cluster.CreateAsync(Name(i), (i % 3) + 1);
-        var coordinator = await CoordinatorAsync(cluster);
-        for (var i = 0; i < 6; i++)
-        {
-            await ProduceAsync(cluster, Name(i), records: 10);
-            Assert.Equal(ErrorCode.None, await CommitAsync(cluster[coordinator], i, Name(i)));
-        }
+            var series = new Dictionary<string, string>();
+            await EventuallyAsync(async () => (series = await LagsAsync(cluster[coordinator])).Count == 6);
+            for (var i = 0; i < 6; i++)
+                Assert.Equal(
+                    (10 - i).ToString(CultureInfo.InvariantCulture),
+                    series[$"raftlog_group_lag{{group=\"{Group}\",topic=\"{Name(i)}\",partition=\"0\"}}"]
+                );
+            foreach (var other in Others(coordinator))
+                Assert.Empty(await LagsAsync(cluster[other]));
 
-        var series = new Dictionary<string, string>();
-        await BrokerCluster.EventuallyAsync(async () => (series = await LagsAsync(cluster[coordinator])).Count == 6);
-        for (var i = 0; i < 6; i++)
-            Assert.Equal(
-                (10 - i).ToString(CultureInfo.InvariantCulture),
-                series[$"raftlog_group_lag{{group=\"{Group}\",topic=\"{Name(i)}\",partition=\"0\"}}"]
-            );
-        foreach (var other in Others(coordinator))
-            Assert.Empty(await LagsAsync(cluster[other]));
-
-        // Each broker leads two partitions. Lag is shown for reachable leaders; a busy broker may miss one scrape.
-        cluster.Network.Isolate(Others(coordinator)[0], coordinator);
-        await BrokerCluster.EventuallyAsync(async () => (await LagsAsync(cluster[coordinator])).Count >= 4);
-    }
+            // Each broker leads two partitions. Lag is shown for reachable leaders; a busy broker may miss one scrape.
+            cluster.Network.Isolate(Others(coordinator)[0], coordinator);
+            await EventuallyAsync(async () => (await LagsAsync(cluster[coordinator])).Count >= 4);
+        });
 
     private static string Name(int number) => $"topic-{number}";
 
     private static int[] Others(int node) => [.. new[] { 1, 2, 3 }.Where(other => other != node)];
 
     /// <summary>Returns the group's coordinator, once that broker confirms the role and has loaded the group.</summary>
-    private static async Task<int> CoordinatorAsync(BrokerCluster cluster, int except = 0)
+    private static async Task<int> CoordinatorAsync(ScenarioCluster cluster, int except = 0)
     {
         var coordinator = 0;
-        await BrokerCluster.EventuallyAsync(async () =>
+        await EventuallyAsync(async () =>
         {
             foreach (var broker in cluster.Brokers.Where(b => b.Member.Metadata.SelfId.Value != except))
             {
@@ -151,23 +152,23 @@ public sealed class GroupCoordinatorTests
         return coordinator;
     }
 
-    private static async Task CommitAtCoordinatorAsync(BrokerCluster cluster, long position, int except = 0) =>
+    private static async Task CommitAtCoordinatorAsync(ScenarioCluster cluster, long position, int except = 0) =>
         Assert.Equal(
             ErrorCode.None,
             await AskCoordinatorAsync(cluster, broker => CommitAsync(broker, position), static error => error, except)
         );
 
     private static Task<(ErrorCode Error, long Position)> FetchAtCoordinatorAsync(
-        BrokerCluster cluster,
+        ScenarioCluster cluster,
         int except = 0
     ) => AskCoordinatorAsync(cluster, FetchAsync, static response => response.Error, except);
 
     /// <summary>
-    /// Retries as clients do: on a busy machine, the coordinator may change before the request arrives.
+    /// Retries as clients do: the coordinator may change before the request arrives.
     /// </summary>
     private static async Task<TAnswer> AskCoordinatorAsync<TAnswer>(
-        BrokerCluster cluster,
-        Func<BrokerServer, Task<TAnswer>> askAsync,
+        ScenarioCluster cluster,
+        Func<ScenarioBroker, Task<TAnswer>> askAsync,
         Func<TAnswer, ErrorCode> errorOf,
         int except = 0
     )
@@ -188,18 +189,18 @@ public sealed class GroupCoordinatorTests
     }
 
     private static async Task<TResponse> AskAsync<TRequest, TResponse>(
-        BrokerServer broker,
+        ScenarioBroker broker,
         TRequest request,
         short version
     )
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+        using var client = broker.Connect();
         return await client.RoundTripAsync<TRequest, TResponse>(request, version);
     }
 
-    private static async Task<ErrorCode> CommitAsync(BrokerServer broker, long position, string topic = "orders")
+    private static async Task<ErrorCode> CommitAsync(ScenarioBroker broker, long position, string topic = "orders")
     {
         var response = await AskAsync<OffsetCommitRequest, OffsetCommitResponse>(
             broker,
@@ -217,9 +218,9 @@ public sealed class GroupCoordinatorTests
         return response.Topics[0].Partitions[0].ErrorCode;
     }
 
-    private static async Task<(ErrorCode Error, long Position)> FetchAsync(BrokerServer broker)
+    private static async Task<(ErrorCode Error, long Position)> FetchAsync(ScenarioBroker broker)
     {
-        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+        using var client = broker.Connect();
         return await FetchAsync(client);
     }
 
@@ -237,20 +238,20 @@ public sealed class GroupCoordinatorTests
             : (response.Groups[0].ErrorCode, -1);
     }
 
-    private static async Task ProduceAsync(BrokerCluster cluster, string topic, int records)
+    private static async Task ProduceAsync(ScenarioCluster cluster, string topic, int records)
     {
         var leader = cluster[cluster.Image(1).TopicsByName[topic].Partitions[0].Leader.Value];
-        using var client = await RawClient.ConnectAsync(leader.KafkaEndpoints[0]);
+        using var client = leader.Connect();
         var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(
-            Batches.Produce(topic, 0, Batches.Of([.. Enumerable.Range(0, records).Select(static i => $"v{i}")])),
+            Batches.Produce(topic, 0, BatchOf([.. Enumerable.Range(0, records).Select(static i => $"v{i}")])),
             9
         );
         Assert.Equal(ErrorCode.None, response.Only().ErrorCode);
     }
 
-    private static async Task<Dictionary<string, string>> LagsAsync(BrokerServer broker)
+    private static async Task<Dictionary<string, string>> LagsAsync(ScenarioBroker broker)
     {
-        var (_, text) = await HealthTests.GetAsync(broker, "/metrics");
+        var (_, text) = await broker.GetAsync("/metrics");
         return text.Split('\n')
             .Where(static line => line.StartsWith("raftlog_group_lag{", StringComparison.Ordinal))
             .ToDictionary(

@@ -3,12 +3,10 @@ using RaftLog.Configs;
 using RaftLog.Server.Cluster.History;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
-using RaftLog.TestKit.Brokers;
 
-namespace RaftLog.Server.Tests.Integration;
+namespace RaftLog.ClusterSimulator.Tests;
 
 /// <summary>Brokers that have the cluster's id, but the data of a lost or rolled-back history (ADR 0008).</summary>
-[Slow(SlowBecause.RealTime)]
 public sealed class OtherHistoryTests
 {
     private const string ClusterId = "AAAAAAAAAAAAAAAAAAAAAQ";
@@ -19,255 +17,264 @@ public sealed class OtherHistoryTests
     [Theory]
     [InlineData(ClusterFeatures.HistoryLevel)]
     [InlineData(ClusterFeatures.HistoryLevel - 1)]
-    public async Task A_disk_of_a_lost_cluster_is_rejected_and_stays_unchanged(int lostLevel)
-    {
-        var lost = await LostClusterAsync(lostLevel);
-        await using var scene = await StartAsync();
-        await scene.KillAsync(3);
-        var own = scene.Disk(3);
-        scene.Mount(3, lost[3]);
-        var before = Fingerprint(lost[3]);
-
-        await AssertRejectedAsync(scene, 3, OtherOrigin);
-
-        Assert.Equal(before, Fingerprint(lost[3]));
-        scene.Mount(3, own);
-        await scene.Cluster.StartAllAsync(3);
-    }
-
-    [Fact]
-    public async Task A_majority_of_lost_disks_elects_no_controller_beside_a_running_broker()
-    {
-        var lost = await LostClusterAsync();
-        await using var scene = await StartAsync();
-        await scene.KillAsync(2, 3);
-        scene.Mount(2, lost[2]);
-        scene.Mount(3, lost[3]);
-
-        await Task.WhenAll(AssertRejectedAsync(scene, 2, OtherOrigin), AssertRejectedAsync(scene, 3, OtherOrigin));
-    }
-
-    [Fact]
-    public async Task A_lost_disk_that_starts_first_neither_joins_nor_blocks_the_others()
-    {
-        var lost = await LostClusterAsync();
-        await using var scene = await StartAsync();
-        await scene.KillAsync(1, 2, 3);
-        scene.Mount(3, lost[3]);
-        using var giveUp = new CancellationTokenSource();
-        var start = scene.Cluster.StartAsync(3, giveUp);
-        await BrokerCluster.EventuallyAsync(() => scene.Cluster.Log.HasMessage("No controller is reachable"));
-
-        await scene.Cluster.StartAllAsync(1, 2);
-        await scene.Cluster.CreateAsync("new", 1, 2);
-
-        Assert.DoesNotContain(scene.Cluster[1].Node.Network!.Connected, static peer => peer.Value == 3);
-        await giveUp.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
-        Assert.Equal(["lost"], scene.Inspect(3).Image.TopicsByName.Keys);
-    }
-
-    [Fact]
-    public async Task Lost_disks_that_started_in_isolation_stay_apart_and_an_empty_broker_joins_neither_side()
-    {
-        var lost = await LostClusterAsync();
-        await using var scene = await StartAsync();
-        await scene.KillAsync(2, 3);
-        scene.Cluster.Network.Isolate(1, 2, 3);
-        scene.Mount(2, lost[2]);
-        scene.Mount(3, lost[3]);
-        await scene.Cluster.StartAllAsync(2, 3);
-
-        scene.Cluster.Network.Heal();
-
-        Assert.Empty(scene.Cluster[1].Node.Network!.Connected);
-        await AssertRejectedAsync(scene, Learner, OtherOrigin);
-    }
-
-    [Fact]
-    public async Task An_upgrade_starts_the_lineage_and_a_broker_that_was_down_catches_up()
-    {
-        await using var scene = await StartAsync(ClusterFeatures.HistoryLevel - 1);
-        var cluster = scene.Cluster;
-        cluster.FormatLevelMax = ClusterFeatures.HistoryLevel;
-        foreach (var id in new[] { 1, 2 })
+    public Task A_disk_of_a_lost_cluster_is_rejected_and_stays_unchanged(int lostLevel) =>
+        SimulateAsync(async () =>
         {
-            await cluster.StopAsync(id);
-            await cluster.StartAllAsync(id);
-        }
+            var lost = await LostClusterAsync(lostLevel);
+            var cluster = await StartAsync();
+            cluster.Kill(3);
+            var own = cluster.DiskOf(3);
+            cluster.Mount(3, lost[3]);
+            var before = Fingerprint(lost[3]);
 
-        await cluster.StartAllAsync(Learner);
-        await scene.KillAsync(Learner);
-        Assert.False(scene.Disk(Learner).FileExists(LineageFile.Path));
-        await cluster.StopAsync(3);
-        await cluster.StartAllAsync(3);
-        await cluster.DecideAsync(static machine => machine.DecideRaiseFormatLevel());
-        await cluster.StopAsync(3);
-        await cluster.StartAllAsync(3);
-        await cluster.StartAllAsync(Learner);
+            await AssertRejectedAsync(cluster, 3, OtherOrigin);
 
-        Assert.True(cluster.Image(Learner).Lineage.Length >= 2);
-        Assert.True(scene.Disk(Learner).FileExists(LineageFile.Path));
-    }
+            Assert.Equal(before, Fingerprint(lost[3]));
+            cluster.Mount(3, own);
+            await cluster.StartAllAsync(3);
+        });
+
+    [Fact]
+    public Task A_majority_of_lost_disks_elects_no_controller_beside_a_running_broker() =>
+        SimulateAsync(async () =>
+        {
+            var lost = await LostClusterAsync();
+            var cluster = await StartAsync();
+            cluster.Kill(2, 3);
+            cluster.Mount(2, lost[2]);
+            cluster.Mount(3, lost[3]);
+
+            await Task.WhenAll(
+                AssertRejectedAsync(cluster, 2, OtherOrigin),
+                AssertRejectedAsync(cluster, 3, OtherOrigin)
+            );
+        });
+
+    [Fact]
+    public Task A_lost_disk_that_starts_first_neither_joins_nor_blocks_the_others() =>
+        SimulateAsync(async () =>
+        {
+            var lost = await LostClusterAsync();
+            var cluster = await StartAsync();
+            cluster.Kill(1, 2, 3);
+            cluster.Mount(3, lost[3]);
+            using var giveUp = new CancellationTokenSource();
+            var start = cluster.StartAsync(3, giveUp);
+            await EventuallyAsync(() => cluster.Log.HasMessage("No controller is reachable"));
+
+            await cluster.StartAllAsync(1, 2);
+            await cluster.CreateAsync("new", 1, 2);
+
+            Assert.DoesNotContain(cluster[1].Node.Network!.Connected, static peer => peer.Value == 3);
+            await giveUp.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
+            Assert.Equal(["lost"], cluster.Inspect(3).Image.TopicsByName.Keys);
+        });
+
+    [Fact]
+    public Task Lost_disks_that_started_in_isolation_stay_apart_and_an_empty_broker_joins_neither_side() =>
+        SimulateAsync(async () =>
+        {
+            var lost = await LostClusterAsync();
+            var cluster = await StartAsync();
+            cluster.Kill(2, 3);
+            cluster.Network.Isolate(1, 2, 3);
+            cluster.Mount(2, lost[2]);
+            cluster.Mount(3, lost[3]);
+            await cluster.StartAllAsync(2, 3);
+
+            cluster.Network.Heal();
+
+            Assert.Empty(cluster[1].Node.Network!.Connected);
+            await AssertRejectedAsync(cluster, Learner, OtherOrigin);
+        });
+
+    [Fact]
+    public Task An_upgrade_starts_the_lineage_and_a_broker_that_was_down_catches_up() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await StartAsync(ClusterFeatures.HistoryLevel - 1);
+            cluster.FormatLevelMax = ClusterFeatures.HistoryLevel;
+            foreach (var id in new[] { 1, 2 })
+            {
+                await cluster.StopAsync(id);
+                await cluster.StartAllAsync(id);
+            }
+
+            await cluster.StartAllAsync(Learner);
+            cluster.Kill(Learner);
+            Assert.False(cluster.DiskOf(Learner).FileExists(LineageFile.Path));
+            await cluster.StopAsync(3);
+            await cluster.StartAllAsync(3);
+            await cluster.DecideAsync(static machine => machine.DecideRaiseFormatLevel());
+            await cluster.StopAsync(3);
+            await cluster.StartAllAsync(3);
+            await cluster.StartAllAsync(Learner);
+
+            Assert.True(cluster.Image(Learner).Lineage.Length >= 2);
+            Assert.True(cluster.DiskOf(Learner).FileExists(LineageFile.Path));
+        });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_disk_from_before_a_rollback_is_rejected(bool isSnapshot)
-    {
-        await using var scene = await StartAsync();
-        var backup = await BackUpAndContinueAsync(scene, isSnapshot, 1, 2, 3);
-        await scene.KillAsync(1, 2, 3);
-        var abandoned = scene.Disk(3);
-        Restore(scene, backup, 1, 2, 3);
-        await scene.Cluster.StartAllAsync(1, 2, 3);
-        await scene.Cluster.CreateAsync("new", 1, 2, 3);
-        await scene.KillAsync(3);
-        scene.Mount(3, abandoned);
+    public Task A_disk_from_before_a_rollback_is_rejected(bool isSnapshot) =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await StartAsync();
+            var backup = await BackUpAndContinueAsync(cluster, isSnapshot, 1, 2, 3);
+            cluster.Kill(1, 2, 3);
+            var abandoned = cluster.DiskOf(3);
+            Restore(cluster, backup, 1, 2, 3);
+            await cluster.StartAllAsync(1, 2, 3);
+            await cluster.CreateAsync("new", 1, 2, 3);
+            cluster.Kill(3);
+            cluster.Mount(3, abandoned);
 
-        await AssertRejectedAsync(scene, 3, RolledBack);
+            await AssertRejectedAsync(cluster, 3, RolledBack);
 
-        Assert.Equal(["undone"], scene.Inspect(3).Image.TopicsByName.Keys);
-        scene.Wipe(3);
-        await scene.Cluster.StartAllAsync(3);
-        Assert.Equal(["new"], scene.Cluster.Image(3).TopicsByName.Keys);
-    }
-
-    [Fact]
-    public async Task A_learner_that_runs_through_a_rollback_stops_with_its_log_intact()
-    {
-        await using var scene = await StartAsync();
-        await scene.Cluster.StartAllAsync(Learner);
-        var backup = await BackUpAndContinueAsync(scene, isSnapshot: false, 1, 2, 3, Learner);
-        await scene.KillAsync(1, 2, 3);
-        var lineage = scene.Cluster.Image(Learner).Lineage;
-        Restore(scene, backup, 1, 2, 3);
-
-        // Once a voter has committed another id, the handshake already keeps it away from the learner.
-        var first = scene.Cluster.StartAllAsync(1);
-        await BrokerCluster.EventuallyAsync(() =>
-            scene.Cluster[Learner].Node.Network!.Connected.Any(static peer => peer.Value == 1)
-        );
-        await Task.WhenAll(first, scene.Cluster.StartAllAsync(2, 3));
-
-        var failure = await Assert.ThrowsAsync<BrokerStartException>(() =>
-            scene
-                .Cluster[Learner]
-                .Completion.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken)
-        );
-        Assert.Contains(RolledBack, failure.Message, StringComparison.Ordinal);
-        await scene.KillAsync(Learner);
-        await scene.Cluster.CreateAsync("new", 1, 2, 3);
-        Assert.Equal(["undone"], scene.Inspect(Learner).Image.TopicsByName.Keys);
-        Assert.Equal(lineage.Latest, scene.Inspect(Learner).Image.Lineage.Latest);
-    }
+            Assert.Equal(["undone"], cluster.Inspect(3).Image.TopicsByName.Keys);
+            cluster.Wipe(3);
+            await cluster.StartAllAsync(3);
+            Assert.Equal(["new"], cluster.Image(3).TopicsByName.Keys);
+        });
 
     [Fact]
-    public async Task A_learner_that_was_not_rolled_back_and_starts_first_is_rejected()
-    {
-        await using var scene = await StartAsync();
-        await scene.Cluster.StartAllAsync(Learner);
-        var backup = await BackUpAndContinueAsync(scene, isSnapshot: false, 1, 2, 3, Learner);
-        await scene.KillAsync(1, 2, 3, Learner);
-        Restore(scene, backup, 1, 2, 3);
+    public Task A_learner_that_runs_through_a_rollback_stops_with_its_log_intact() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await StartAsync();
+            await cluster.StartAllAsync(Learner);
+            var backup = await BackUpAndContinueAsync(cluster, isSnapshot: false, 1, 2, 3, Learner);
+            cluster.Kill(1, 2, 3);
+            var lineage = cluster.Image(Learner).Lineage;
+            Restore(cluster, backup, 1, 2, 3);
 
-        await Task.WhenAll(AssertRejectedAsync(scene, Learner, RolledBack), scene.Cluster.StartAllAsync(1, 2, 3));
+            // Once a voter has committed another id, the handshake already keeps it away from the learner.
+            var first = cluster.StartAllAsync(1);
+            await EventuallyAsync(() => cluster[Learner].Node.Network!.Connected.Any(static peer => peer.Value == 1));
+            await Task.WhenAll(first, cluster.StartAllAsync(2, 3));
 
-        Assert.Equal(["undone"], scene.Inspect(Learner).Image.TopicsByName.Keys);
-    }
-
-    [Fact]
-    public async Task A_learner_that_was_rolled_back_too_may_start_late()
-    {
-        await using var scene = await StartAsync();
-        await scene.Cluster.StartAllAsync(Learner);
-        var backup = await BackUpAndContinueAsync(scene, isSnapshot: false, 1, 2, 3, Learner);
-        await scene.KillAsync(1, 2, 3, Learner);
-        Restore(scene, backup, 1, 2, 3, Learner);
-        await scene.Cluster.StartAllAsync(1, 2, 3);
-        await scene.Cluster.CreateAsync("new", 1, 2, 3);
-
-        await scene.Cluster.StartAllAsync(Learner);
-
-        Assert.Equal(["new"], scene.Cluster.Image(Learner).TopicsByName.Keys);
-    }
+            var failure = await Assert.ThrowsAsync<BrokerStartException>(() =>
+                cluster[Learner].Completion.WithTimeoutAsync()
+            );
+            Assert.Contains(RolledBack, failure.Message, StringComparison.Ordinal);
+            cluster.Kill(Learner);
+            await cluster.CreateAsync("new", 1, 2, 3);
+            Assert.Equal(["undone"], cluster.Inspect(Learner).Image.TopicsByName.Keys);
+            Assert.Equal(lineage.Latest, cluster.Inspect(Learner).Image.Lineage.Latest);
+        });
 
     [Fact]
-    public async Task A_voter_that_was_not_rolled_back_undoes_the_rollback_of_the_others()
-    {
-        await using var scene = await StartAsync();
-        var backup = await BackUpAndContinueAsync(scene, isSnapshot: false, 1, 2, 3);
-        await scene.KillAsync(1, 2, 3);
-        Restore(scene, backup, 1, 2);
+    public Task A_learner_that_was_not_rolled_back_and_starts_first_is_rejected() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await StartAsync();
+            await cluster.StartAllAsync(Learner);
+            var backup = await BackUpAndContinueAsync(cluster, isSnapshot: false, 1, 2, 3, Learner);
+            cluster.Kill(1, 2, 3, Learner);
+            Restore(cluster, backup, 1, 2, 3);
 
-        await scene.Cluster.StartAllAsync(1, 2, 3);
+            await Task.WhenAll(AssertRejectedAsync(cluster, Learner, RolledBack), cluster.StartAllAsync(1, 2, 3));
 
-        Assert.All(scene.Cluster.Brokers, static broker =>
-            Assert.Equal(["undone"], broker.Member.Metadata.Image.TopicsByName.Keys)
-        );
-    }
+            Assert.Equal(["undone"], cluster.Inspect(Learner).Image.TopicsByName.Keys);
+        });
 
     [Fact]
-    public async Task A_recovery_from_a_backup_refills_a_broker_whose_lineage_has_diverged()
+    public Task A_learner_that_was_rolled_back_too_may_start_late() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await StartAsync();
+            await cluster.StartAllAsync(Learner);
+            var backup = await BackUpAndContinueAsync(cluster, isSnapshot: false, 1, 2, 3, Learner);
+            cluster.Kill(1, 2, 3, Learner);
+            Restore(cluster, backup, 1, 2, 3, Learner);
+            await cluster.StartAllAsync(1, 2, 3);
+            await cluster.CreateAsync("new", 1, 2, 3);
+
+            await cluster.StartAllAsync(Learner);
+
+            Assert.Equal(["new"], cluster.Image(Learner).TopicsByName.Keys);
+        });
+
+    [Fact]
+    public Task A_voter_that_was_not_rolled_back_undoes_the_rollback_of_the_others() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await StartAsync();
+            var backup = await BackUpAndContinueAsync(cluster, isSnapshot: false, 1, 2, 3);
+            cluster.Kill(1, 2, 3);
+            Restore(cluster, backup, 1, 2);
+
+            await cluster.StartAllAsync(1, 2, 3);
+
+            Assert.All(cluster.Brokers, static broker =>
+                Assert.Equal(["undone"], broker.Member.Metadata.Image.TopicsByName.Keys)
+            );
+        });
+
+    [Fact]
+    public Task A_recovery_from_a_backup_refills_a_broker_whose_lineage_has_diverged() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await StartAsync();
+            var backup = await BackUpAndContinueAsync(cluster, isSnapshot: false, 1, 2, 3);
+            cluster.Kill(1, 2, 3);
+            Restore(cluster, backup, 1, 2);
+            var term = cluster.Recover(1);
+            await cluster.StartAllAsync(1);
+            await cluster.StartAllAsync(2);
+
+            await cluster.StartAllAsync(3);
+
+            await cluster.AllSeedsVoteAsync(term);
+            Assert.Empty(cluster.Image(3).TopicsByName);
+            Assert.True(cluster.Image(1).Lineage.Continues(cluster.Image(3).Lineage));
+        });
+
+    private static async Task<ScenarioCluster> StartAsync(int formatLevelMax = ClusterFeatures.FormatLevelMax)
     {
-        await using var scene = await StartAsync();
-        var backup = await BackUpAndContinueAsync(scene, isSnapshot: false, 1, 2, 3);
-        await scene.KillAsync(1, 2, 3);
-        Restore(scene, backup, 1, 2);
-        var term = scene.Recover(1);
-        await scene.Cluster.StartAllAsync(1);
-        await scene.Cluster.StartAllAsync(2);
-
-        await scene.Cluster.StartAllAsync(3);
-
-        await scene.AllSeedsVoteAsync(term);
-        Assert.Empty(scene.Cluster.Image(3).TopicsByName);
-        Assert.True(scene.Cluster.Image(1).Lineage.Continues(scene.Cluster.Image(3).Lineage));
-    }
-
-    private static async Task<RecoveryScenario> StartAsync(int formatLevelMax = ClusterFeatures.FormatLevelMax)
-    {
-        var scene = new RecoveryScenario(ClusterId);
-        scene.Cluster.FormatLevelMax = formatLevelMax;
-        await scene.Cluster.StartAllAsync(1, 2, 3);
-        return scene;
+        var cluster = new ScenarioCluster(3) { ClusterId = ClusterId, FormatLevelMax = formatLevelMax };
+        await cluster.StartAllAsync(1, 2, 3);
+        return cluster;
     }
 
     private static async Task<Dictionary<int, SimulatedDisk>> LostClusterAsync(
         int level = ClusterFeatures.FormatLevelMax
     )
     {
-        await using var scene = await StartAsync(level);
-        await scene.Cluster.CreateAsync("lost", 1, 2, 3);
-        return Enumerable.Range(1, 3).ToDictionary(static id => id, scene.Disk);
+        var cluster = await StartAsync(level);
+        await cluster.CreateAsync("lost", 1, 2, 3);
+        cluster.Kill(1, 2, 3);
+        return Enumerable.Range(1, 3).ToDictionary(static id => id, cluster.DiskOf);
     }
 
     /// <summary>Takes an offline backup, restarts the brokers, and creates the topic <c>undone</c>.</summary>
     private static async Task<Dictionary<int, SimulatedDisk>> BackUpAndContinueAsync(
-        RecoveryScenario scene,
+        ScenarioCluster cluster,
         bool isSnapshot,
         params int[] ids
     )
     {
-        await scene.KillAsync(ids);
+        cluster.Kill(ids);
         var backup = ids.ToDictionary(
             static id => id,
-            id => isSnapshot ? scene.Disk(id).Clone() : scene.Disk(id).Copy()
+            id => isSnapshot ? cluster.DiskOf(id).Clone() : cluster.DiskOf(id).Copy()
         );
-        await scene.Cluster.StartAllAsync(ids);
-        await scene.Cluster.CreateAsync("undone", 1, 2, 3);
+        await cluster.StartAllAsync(ids);
+        await cluster.CreateAsync("undone", 1, 2, 3);
         return backup;
     }
 
-    private static void Restore(RecoveryScenario scene, Dictionary<int, SimulatedDisk> backup, params int[] ids)
+    private static void Restore(ScenarioCluster cluster, Dictionary<int, SimulatedDisk> backup, params int[] ids)
     {
         foreach (var id in ids)
-            scene.Mount(id, backup[id]);
+            cluster.Mount(id, backup[id]);
     }
 
-    private static async Task AssertRejectedAsync(RecoveryScenario scene, int id, string cause)
+    private static async Task AssertRejectedAsync(ScenarioCluster cluster, int id, string cause)
     {
-        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => scene.Cluster.StartAllAsync(id));
+        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAllAsync(id));
         Assert.StartsWith("Cluster history mismatch", rejection.Message, StringComparison.Ordinal);
         Assert.Contains(cause, rejection.Message, StringComparison.Ordinal);
     }

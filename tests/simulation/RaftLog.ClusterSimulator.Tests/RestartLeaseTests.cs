@@ -1,11 +1,10 @@
 using System.Net;
 using RaftLog.Configs;
+using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Health;
 using RaftLog.Server.Observability;
-using RaftLog.TestKit.Brokers;
-using static RaftLog.TestKit.Brokers.BrokerCluster;
 
-namespace RaftLog.Server.Tests.Integration;
+namespace RaftLog.ClusterSimulator.Tests;
 
 /// <summary><c>/restartz</c> in a cluster: GET checks, and PUT acquires the restart lease.</summary>
 public sealed class RestartLeaseTests
@@ -15,118 +14,123 @@ public sealed class RestartLeaseTests
     private static readonly int[] Ids = [1, 2, 3];
 
     [Fact]
-    public async Task Of_brokers_that_request_the_lease_together_one_gets_it_until_it_has_restarted()
-    {
-        await using var cluster = await RestartableClusterAsync();
+    public Task Of_brokers_that_request_the_lease_together_one_gets_it_until_it_has_restarted() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await RestartableClusterAsync();
 
-        var responses = await Task.WhenAll(Ids.Select(id => PutAsync(cluster[id])));
+            var responses = await Task.WhenAll(Ids.Select(id => PutAsync(cluster[id])));
 
-        var holder = Assert.Single(Ids, id => responses[id - 1] == Ok);
-        var other = (holder % 3) + 1;
-        Assert.Equal(HeldBy(holder), responses[other - 1]);
-        await EventuallyAsync(async () => await GetAsync(cluster[other]) == HeldBy(holder));
-        Assert.Equal(Ok, await PutAsync(cluster[holder]));
+            var holder = Assert.Single(Ids, id => responses[id - 1] == Ok);
+            var other = (holder % 3) + 1;
+            Assert.Equal(HeldBy(holder), responses[other - 1]);
+            await EventuallyAsync(async () => await GetAsync(cluster[other]) == HeldBy(holder));
+            Assert.Equal(Ok, await PutAsync(cluster[holder]));
 
-        await cluster.StopAsync(holder);
-        await cluster.StartAsync(holder);
-        await EventuallyAsync(async () => await PutAsync(cluster[other]) == Ok);
-    }
-
-    [Fact]
-    public async Task The_lease_outlasts_the_controller_that_granted_it()
-    {
-        await using var cluster = await RestartableClusterAsync();
-        var controller = await cluster.ControllerAsync();
-        var holder = (controller % 3) + 1;
-        Assert.Equal(Ok, await PutAsync(cluster[holder]));
-
-        await cluster.StopAsync(controller);
-        await cluster.StartAsync(controller);
-
-        await EventuallyAsync(async () => await GetAsync(cluster[holder]) == Ok);
-        await EventuallyAsync(async () => await PutAsync(cluster[controller]) == HeldBy(holder));
-    }
+            await cluster.StopAsync(holder);
+            await cluster.StartAsync(holder);
+            await EventuallyAsync(async () => await PutAsync(cluster[other]) == Ok);
+        });
 
     [Fact]
-    [Slow(SlowBecause.RealTime)]
-    public async Task A_lease_whose_holder_keeps_running_expires()
-    {
-        await using var cluster = await FormedAsync(3);
-        await EventuallyAsync(async () => await PutAsync(cluster[1]) == Ok);
-        Assert.NotEqual(Ok, await PutAsync(cluster[2]));
+    public Task The_lease_outlasts_the_controller_that_granted_it() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await RestartableClusterAsync();
+            var controller = await cluster.ControllerAsync();
+            var holder = (controller % 3) + 1;
+            Assert.Equal(Ok, await PutAsync(cluster[holder]));
 
-        await Waiting.UntilAsync(async () => await PutAsync(cluster[2]) == Ok, WaitTimeout * 2);
+            await cluster.StopAsync(controller);
+            await cluster.StartAsync(controller);
 
-        await EventuallyAsync(() => cluster.Log.HasMessage("Restart lease expired: broker 1 did not register"));
-    }
-
-    [Fact]
-    public async Task A_broker_that_is_not_ready_blocks_only_the_restarts_of_ready_brokers()
-    {
-        await using var cluster = await RestartableClusterAsync();
-
-        cluster[1].Node.ListenersWithoutKeys = cluster[2].Node.ListenersWithoutKeys = static () => ["oauth"];
-
-        Assert.StartsWith(
-            "not now\nbroker 1 is not ready: signingKeys: listener oauth has no OAuth signing keys",
-            await PutAsync(cluster[3]),
-            StringComparison.Ordinal
-        );
-        Assert.Equal(Ok, await PutAsync(cluster[1]));
-    }
+            await EventuallyAsync(async () => await GetAsync(cluster[holder]) == Ok);
+            await EventuallyAsync(async () => await PutAsync(cluster[controller]) == HeldBy(holder));
+        });
 
     [Fact]
-    public async Task A_draining_broker_blocks_the_other_restarts_before_it_is_fenced()
-    {
-        await using var cluster = await RestartableClusterAsync();
+    public Task A_lease_whose_holder_keeps_running_expires() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await ScenarioCluster.FormedAsync(3);
+            await EventuallyAsync(async () => await PutAsync(cluster[1]) == Ok);
+            Assert.NotEqual(Ok, await PutAsync(cluster[2]));
 
-        ((BrokerHealth)cluster[1].Health).State = BrokerState.Draining;
+            await EventuallyAsync(
+                async () => await PutAsync(cluster[2]) == Ok,
+                new SessionOptions().RestartLeaseDuration + WaitTimeout
+            );
 
-        Assert.Equal("not now\nbroker 1 is not ready: draining\n", await GetAsync(cluster[2]));
-    }
-
-    [Fact]
-    public async Task An_isolated_broker_may_stop_and_the_majority_may_not()
-    {
-        await using var cluster = await FormedAsync(3);
-        await cluster.CreateAsync("orders", 1, 2, 3);
-
-        cluster.Network.Isolate(3, 1, 2);
-
-        await EventuallyAsync(() => !IsolationCheck.Run(cluster[3].Node, cluster[3].Member).IsPassed);
-        Assert.Equal((Ok, Ok), (await GetAsync(cluster[3]), await PutAsync(cluster[3])));
-        Assert.NotEqual(Ok, await PutAsync(cluster[1]));
-    }
+            await EventuallyAsync(() => cluster.Log.HasMessage("Restart lease expired: broker 1 did not register"));
+        });
 
     [Fact]
-    public async Task Below_its_format_level_a_request_for_the_lease_is_only_a_check()
-    {
-        await using var cluster = await RestartableClusterAsync(ClusterFeatures.RestartLeaseLevel - 1);
+    public Task A_broker_that_is_not_ready_blocks_only_the_restarts_of_ready_brokers() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await RestartableClusterAsync();
 
-        Assert.Equal((Ok, Ok), (await PutAsync(cluster[1]), await PutAsync(cluster[2])));
-    }
+            cluster[1].Node.ListenersWithoutKeys = cluster[2].Node.ListenersWithoutKeys = static () => ["oauth"];
+
+            Assert.StartsWith(
+                "not now\nbroker 1 is not ready: signingKeys: listener oauth has no OAuth signing keys",
+                await PutAsync(cluster[3]),
+                StringComparison.Ordinal
+            );
+            Assert.Equal(Ok, await PutAsync(cluster[1]));
+        });
+
+    [Fact]
+    public Task A_draining_broker_blocks_the_other_restarts_before_it_is_fenced() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await RestartableClusterAsync();
+
+            ((BrokerHealth)cluster[1].Health).State = BrokerState.Draining;
+
+            Assert.Equal("not now\nbroker 1 is not ready: draining\n", await GetAsync(cluster[2]));
+        });
+
+    [Fact]
+    public Task An_isolated_broker_may_stop_and_the_majority_may_not() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await ScenarioCluster.FormedAsync(3);
+            await cluster.CreateAsync("orders", 1, 2, 3);
+
+            cluster.Network.Isolate(3, 1, 2);
+
+            await EventuallyAsync(() => !IsolationCheck.Run(cluster[3].Node, cluster[3].Member).IsPassed);
+            Assert.Equal((Ok, Ok), (await GetAsync(cluster[3]), await PutAsync(cluster[3])));
+            Assert.NotEqual(Ok, await PutAsync(cluster[1]));
+        });
+
+    [Fact]
+    public Task Below_its_format_level_a_request_for_the_lease_is_only_a_check() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await RestartableClusterAsync(ClusterFeatures.RestartLeaseLevel - 1);
+
+            Assert.Equal((Ok, Ok), (await PutAsync(cluster[1]), await PutAsync(cluster[2])));
+        });
 
     private static string HeldBy(int id) => $"not now\nbroker {id} holds the restart lease, and may stop at any time\n";
 
     /// <summary>Every broker passes its check, which shows that a GET reserves nothing.</summary>
-    private static async Task<BrokerCluster> RestartableClusterAsync(int formatLevel = ClusterFeatures.FormatLevelMax)
+    private static async Task<ScenarioCluster> RestartableClusterAsync(int formatLevel = ClusterFeatures.FormatLevelMax)
     {
-        var cluster = await FormedAsync(3, formatLevel, isSteady: true);
+        var cluster = await ScenarioCluster.FormedAsync(3, formatLevel, hasLongTimeouts: true);
         foreach (var id in Ids)
             await EventuallyAsync(async () => await GetAsync(cluster[id]) == Ok);
         return cluster;
     }
 
-    private static async Task<string> GetAsync(BrokerServer broker) =>
-        (await HealthTests.GetAsync(broker, "/restartz")).Text;
+    private static async Task<string> GetAsync(ScenarioBroker broker) => (await broker.GetAsync("/restartz")).Text;
 
-    private static async Task<string> PutAsync(BrokerServer broker)
+    private static async Task<string> PutAsync(ScenarioBroker broker)
     {
-        var ct = TestContext.Current.CancellationToken;
-        using var http = new HttpClient();
-        using var response = await http.PutAsync(new Uri($"http://{broker.AdminEndpoint}/restartz"), content: null, ct);
-        var text = await response.Content.ReadAsStringAsync(ct);
-        Assert.Equal(text == Ok ? HttpStatusCode.OK : HttpStatusCode.ServiceUnavailable, response.StatusCode);
+        var (status, text, _) = await broker.SendAsync(HttpMethod.Put, "/restartz");
+        Assert.Equal(text == Ok ? HttpStatusCode.OK : HttpStatusCode.ServiceUnavailable, status);
         return text;
     }
 }

@@ -3,137 +3,142 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
-using RaftLog.TestKit.Brokers;
 
-namespace RaftLog.Server.Tests.Integration;
+namespace RaftLog.ClusterSimulator.Tests;
 
 /// <summary>Topic creation, expansion, config changes and deletion do not block each other, and are logged.</summary>
 public sealed class TopicLifecycleTests
 {
     [Fact]
-    public async Task A_leaderless_partition_does_not_block_changes_to_other_topics()
-    {
-        // Without witnesses, two replicas need each other.
-        await using var cluster = await BrokerCluster.FormedAsync(3, formatLevelMax: 1, isSteady: true);
-        var controller = await cluster.ControllerAsync();
-        var away = controller == 3 ? 2 : 3;
-        var metadata = cluster[controller].Member.Metadata;
-        var before = metadata.Image;
-        await cluster.KillAsync(away);
-        var stuck = new NewTopic
+    public Task A_leaderless_partition_does_not_block_changes_to_other_topics() =>
+        SimulateAsync(async () =>
         {
-            Name = "stuck",
-            Id = metadata.NewTopicId(),
-            Assignments = [new(0, [controller, away])],
-        };
-        var created = await metadata.DecideAsync(
-            m => m.DecideCreateTopics([stuck], validateOnly: false),
-            TestContext.Current.CancellationToken
-        );
-        Assert.Equal(ErrorCode.None, created[0].Error);
-
-        var stuckIsLed = metadata.WaitForLeadersAsync(before, ["stuck"], ControllerTimeouts.LeaderWaitMax);
-        using var client = await RawClient.ConnectAsync(cluster[controller].KafkaEndpoints[0]);
-        await client.CreateTopicAsync("orders");
-        await client.RoundTripAsync<CreatePartitionsRequest, CreatePartitionsResponse>(
-            new CreatePartitionsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders", Count = 3 }] },
-            3
-        );
-
-        Assert.False(stuckIsLed.IsCompleted);
-        var deleted = await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
-            new DeleteTopicsRequest
+            // Without witnesses, two replicas need each other.
+            var cluster = await ScenarioCluster.FormedAsync(3, formatLevelMax: 1, hasLongTimeouts: true);
+            var controller = await cluster.ControllerAsync();
+            var away = controller == 3 ? 2 : 3;
+            var metadata = cluster[controller].Member.Metadata;
+            var before = metadata.Image;
+            cluster.Kill(away);
+            var stuck = new NewTopic
             {
-                TimeoutMs = 30_000,
-                Topics = [new() { Name = "stuck" }, new() { Name = "orders" }],
-            },
-            6
-        );
-        Assert.All(deleted.Responses, static row => Assert.Equal(ErrorCode.None, row.ErrorCode));
-    }
-
-    [Fact]
-    public async Task Topic_changes_are_logged_with_the_requesting_client()
-    {
-        await using var cluster = await BrokerCluster.FormedAsync(1);
-        using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
-        client.ClientId = "deployer";
-
-        await client.CreateTopicAsync("orders", partitions: 2);
-        await client.RoundTripAsync<CreatePartitionsRequest, CreatePartitionsResponse>(
-            new CreatePartitionsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders", Count = 3 }] },
-            3
-        );
-        await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
-            new MetadataRequest { Topics = [new() { Name = "on-demand" }], AllowAutoTopicCreation = true },
-            9
-        );
-        await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
-            new DeleteTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders" }] },
-            6
-        );
-
-        string[] wanted =
-        [
-            "Created topic orders (partitions: 2, replicas: 1), requested by client 'deployer' at 127.0.0.1:",
-            "Topic orders has grown from 2 to 3 partitions (replicas: 1), requested by client 'deployer' at 127.0.0.1:",
-            "Created topic on-demand (partitions: 1, replicas: 1), requested by client 'deployer' at 127.0.0.1:",
-            "Deleted topic orders (partitions: 3, replicas: 1), requested by client 'deployer' at 127.0.0.1:",
-        ];
-        Assert.All(wanted, text =>
-            Assert.Single(cluster.Log.Lines, line => line.Contains(text, StringComparison.Ordinal))
-        );
-    }
-
-    [Fact]
-    public async Task Compaction_below_its_format_level_reports_the_fallback_once()
-    {
-        await using var cluster = await BrokerCluster.FormedAsync(1, ClusterFeatures.CompactionLevel - 1);
-        using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
-
-        await client.CreateTopicAsync("plain");
-        await client.CreateTopicAsync("latest", configs: ("cleanup.policy", "compact"));
-        await AlterAsync("plain", "segment.bytes", "2000000");
-        Assert.Empty(Warnings("plain"));
-        await AlterAsync("plain", "cleanup.policy", "compact,delete");
-        await AlterAsync("plain", "segment.bytes", "3000000");
-
-        Assert.Contains("every record is kept", Assert.Single(Warnings("latest")), StringComparison.Ordinal);
-        Assert.Contains(
-            "old records are deleted by retention.ms",
-            Assert.Single(Warnings("plain")),
-            StringComparison.Ordinal
-        );
-
-        IEnumerable<string> Warnings(string topic) =>
-            cluster.Log.Lines.Where(l => l.Contains($"Compaction of topic {topic} (", StringComparison.Ordinal));
-
-        async Task AlterAsync(string topic, string name, string value)
-        {
-            var response = await client.RoundTripAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-                new IncrementalAlterConfigsRequest
-                {
-                    Resources =
-                    [
-                        new()
-                        {
-                            ResourceType = 2,
-                            ResourceName = topic,
-                            Configs =
-                            [
-                                new()
-                                {
-                                    Name = name,
-                                    ConfigOperation = 0,
-                                    Value = value,
-                                },
-                            ],
-                        },
-                    ],
-                },
-                1
+                Name = "stuck",
+                Id = metadata.NewTopicId(),
+                Assignments = [new(0, [controller, away])],
+            };
+            var created = await metadata.DecideAsync(
+                m => m.DecideCreateTopics([stuck], validateOnly: false),
+                TestContext.Current.CancellationToken
             );
-            Assert.Equal(ErrorCode.None, Assert.Single(response.Responses).ErrorCode);
-        }
-    }
+            Assert.Equal(ErrorCode.None, created[0].Error);
+
+            var stuckIsLed = metadata.WaitForLeadersAsync(before, ["stuck"], ControllerTimeouts.LeaderWaitMax);
+            using var client = cluster[controller].Connect();
+            await client.CreateTopicAsync("orders");
+            await client.RoundTripAsync<CreatePartitionsRequest, CreatePartitionsResponse>(
+                new CreatePartitionsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders", Count = 3 }] },
+                3
+            );
+
+            Assert.False(stuckIsLed.IsCompleted);
+            var deleted = await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
+                new DeleteTopicsRequest
+                {
+                    TimeoutMs = 30_000,
+                    Topics = [new() { Name = "stuck" }, new() { Name = "orders" }],
+                },
+                6
+            );
+            Assert.All(deleted.Responses, static row => Assert.Equal(ErrorCode.None, row.ErrorCode));
+        });
+
+    [Fact]
+    public Task Topic_changes_are_logged_with_the_requesting_client() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await ScenarioCluster.FormedAsync(1);
+            using var client = cluster[1].Connect();
+            client.ClientId = "deployer";
+
+            await client.CreateTopicAsync("orders", partitions: 2);
+            await client.RoundTripAsync<CreatePartitionsRequest, CreatePartitionsResponse>(
+                new CreatePartitionsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders", Count = 3 }] },
+                3
+            );
+            await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
+                new MetadataRequest { Topics = [new() { Name = "on-demand" }], AllowAutoTopicCreation = true },
+                9
+            );
+            await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
+                new DeleteTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders" }] },
+                6
+            );
+
+            string[] wanted =
+            [
+                "Created topic orders (partitions: 2, replicas: 1), requested by client 'deployer' at 127.0.0.1:",
+                "Topic orders has grown from 2 to 3 partitions (replicas: 1), requested by client 'deployer' at 127.0.0.1:",
+                "Created topic on-demand (partitions: 1, replicas: 1), requested by client 'deployer' at 127.0.0.1:",
+                "Deleted topic orders (partitions: 3, replicas: 1), requested by client 'deployer' at 127.0.0.1:",
+            ];
+            Assert.All(wanted, text =>
+                Assert.Single(cluster.Log.Lines, line => line.Contains(text, StringComparison.Ordinal))
+            );
+        });
+
+    [Fact]
+    public Task Compaction_below_its_format_level_reports_the_fallback_once() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await ScenarioCluster.FormedAsync(1, ClusterFeatures.CompactionLevel - 1);
+            using var client = cluster[1].Connect();
+
+            await client.CreateTopicAsync("plain");
+            await client.CreateTopicAsync("latest", configs: ("cleanup.policy", "compact"));
+            await AlterAsync("plain", "segment.bytes", "2000000");
+            Assert.Empty(Warnings("plain"));
+            await AlterAsync("plain", "cleanup.policy", "compact,delete");
+            await AlterAsync("plain", "segment.bytes", "3000000");
+
+            Assert.Contains("every record is kept", Assert.Single(Warnings("latest")), StringComparison.Ordinal);
+            Assert.Contains(
+                "old records are deleted by retention.ms",
+                Assert.Single(Warnings("plain")),
+                StringComparison.Ordinal
+            );
+
+            IEnumerable<string> Warnings(string topic) =>
+                cluster.Log.Lines.Where(l => l.Contains($"Compaction of topic {topic} (", StringComparison.Ordinal));
+
+            async Task AlterAsync(string topic, string name, string value)
+            {
+                var response = await client.RoundTripAsync<
+                    IncrementalAlterConfigsRequest,
+                    IncrementalAlterConfigsResponse
+                >(
+                    new IncrementalAlterConfigsRequest
+                    {
+                        Resources =
+                        [
+                            new()
+                            {
+                                ResourceType = 2,
+                                ResourceName = topic,
+                                Configs =
+                                [
+                                    new()
+                                    {
+                                        Name = name,
+                                        ConfigOperation = 0,
+                                        Value = value,
+                                    },
+                                ],
+                            },
+                        ],
+                    },
+                    1
+                );
+                Assert.Equal(ErrorCode.None, Assert.Single(response.Responses).ErrorCode);
+            }
+        });
 }

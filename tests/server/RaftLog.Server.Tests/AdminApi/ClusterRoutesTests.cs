@@ -1,5 +1,6 @@
 using System.Net;
 using RaftLog.Admin.Models;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

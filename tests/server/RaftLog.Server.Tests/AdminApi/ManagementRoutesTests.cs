@@ -5,6 +5,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
 using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

@@ -2,6 +2,7 @@ using System.Text;
 using RaftLog.Admin.Models;
 using RaftLog.Records;
 using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

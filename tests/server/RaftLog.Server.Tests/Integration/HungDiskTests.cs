@@ -9,7 +9,10 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>A cluster in which the disk of the controller stops completing writes.</summary>
+/// <summary>
+/// A cluster in which a disk stops completing writes. These tests need real threads: they show that the threads which
+/// the disk blocks hold up no others.
+/// </summary>
 [Slow(SlowBecause.RealTime)]
 public sealed class HungDiskTests
 {
@@ -34,17 +37,17 @@ public sealed class HungDiskTests
             other.Member.Metadata.Controller is { IsNone: false } now && now.Value != id
         );
 
-        var ready = await HealthTests.GetAsync(hung, "/readyz?verbose");
+        var ready = await AdminEndpoint.GetAsync(hung, "/readyz?verbose");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.Status);
         Assert.Contains("[-] diskLatency: a write has waited ", ready.Text, StringComparison.Ordinal);
-        Assert.Matches(@"raftlog_disk_failed\{.*\} 1", (await HealthTests.GetAsync(hung, "/metrics")).Text);
+        Assert.Matches(@"raftlog_disk_failed\{.*\} 1", (await AdminEndpoint.GetAsync(hung, "/metrics")).Text);
         Assert.Contains(
             $"the disk of broker {id} is slow or hung",
-            (await HealthTests.GetAsync(other, "/restartz")).Text,
+            (await AdminEndpoint.GetAsync(other, "/restartz")).Text,
             StringComparison.Ordinal
         );
         await BrokerCluster.EventuallyAsync(async () =>
-            (await HealthTests.GetAsync(hung, "/api/v1/overview")).Text.Contains(
+            (await AdminEndpoint.GetAsync(hung, "/api/v1/overview")).Text.Contains(
                 "has failed, so its metadata may be stale",
                 StringComparison.Ordinal
             )
@@ -87,7 +90,7 @@ public sealed class HungDiskTests
         disk.Resume();
         await cluster.EverywhereAsync("orders", static partition => partition.State.InSync.Length == 3);
         await BrokerCluster.EventuallyAsync(async () =>
-            (await HealthTests.GetAsync(hung, "/readyz")).Status == HttpStatusCode.OK
+            (await AdminEndpoint.GetAsync(hung, "/readyz")).Status == HttpStatusCode.OK
         );
     }
 
@@ -117,21 +120,5 @@ public sealed class HungDiskTests
 
         await recorded.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken);
         Assert.True(cluster[1].Node.Host.Disk.IsFailed);
-    }
-
-    [Fact]
-    public async Task The_only_broker_with_a_working_disk_is_not_safe_to_restart()
-    {
-        HangingDisk[] disks = [new(), new(), new()];
-        await using var cluster = new BrokerCluster(3) { OwnDisk = id => disks[id - 1].Disk };
-        await cluster.StartAllAsync(1, 2, 3);
-        using HangingDisk first = disks[0],
-            second = disks[1];
-
-        first.Hang();
-        second.Hang();
-        await BrokerCluster.EventuallyAsync(() => cluster[3].Node.Host.Disk.StateOf(new(1)) == DiskState.Slow);
-
-        Assert.Contains("the disk of broker 1 is slow or hung", cluster[3].Health.ReasonsAgainstRestart());
     }
 }

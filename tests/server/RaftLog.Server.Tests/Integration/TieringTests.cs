@@ -2,7 +2,6 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Tests.AdminApi;
-using RaftLog.Storage.Objects;
 using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
@@ -41,30 +40,6 @@ public sealed class TieringTests : IDisposable
     }
 
     [Fact]
-    [Slow(SlowBecause.RealTime)]
-    public async Task A_fetch_that_the_store_outlasts_omits_its_partitions()
-    {
-        var store = new MemoryObjectStore();
-        await using var broker = await StartEvictedAsync(new BrokerDependencies { ObjectStore = store });
-        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
-        var recovery = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        store.Intercept = async (_, effect, cancellationToken) =>
-        {
-            await recovery.Task.WaitAsync(cancellationToken);
-            effect();
-        };
-        using var api = new ApiClient(broker);
-
-        var stalled = await FetchAsync(client);
-        var browsed = await api.SendAsync("topics/t/records?partition=0");
-        recovery.SetResult();
-
-        Assert.Empty(stalled);
-        browsed.AssertProblem(503, "object store is overloaded");
-        await Waiting.UntilAsync(async () => await FetchAsync(client) is [{ Records.Length: > 0 }, _, _]);
-    }
-
-    [Fact]
     public async Task A_missing_object_is_a_retriable_error_of_its_own_partition()
     {
         await using var broker = await StartEvictedAsync();
@@ -79,67 +54,6 @@ public sealed class TieringTests : IDisposable
             await FetchAsync(client)
                 is [{ ErrorCode: ErrorCode.KafkaStorageError }, { Records.Length: > 0 }, { Records.Length: > 0 }]
         );
-    }
-
-    [Fact]
-    [Slow(SlowBecause.RealTime)]
-    public async Task A_follower_serves_evicted_records_and_evicts_nothing_that_its_store_lacks()
-    {
-        await using var cluster = new BrokerCluster(3) { IsSteady = true };
-        int[] ids = [1, 2, 3];
-        await Task.WhenAll(ids.Select(id => cluster.StartAsync(id, options =>
-                {
-                    options.Node.Rack = $"r{id}";
-                    options.TopicDefaults["local.retention.ms"] = "0";
-                    options.Tiering.Url = new Uri(
-                        Path.Combine(_store.FullName, id == 3 ? "wrong" : "right")
-                    ).AbsoluteUri;
-                    options.Tiering.UploadInterval = TimeSpan.FromSeconds(1);
-                })));
-        await cluster.CreateAsync("t", ids);
-        await cluster.EverywhereAsync("t", static each => each is { Leader.Value: 1, State.InSync.Length: 3 });
-        using var producer = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
-        await producer.ProduceAsync("t", Batches.Of("a"));
-        await Waiting.UntilAsync(() => cluster[2].Node.Host.Partitions.Single().Tiering.HasEvictedRecords);
-        var misconfigured = cluster[3].Node.Host.Partitions.Single().Tiering;
-        await Waiting.UntilAsync(() => misconfigured.Status.Problem is not null);
-
-        Assert.False(misconfigured.HasEvictedRecords);
-        await Waiting.UntilAsync(async () => (await FetchInRackAsync(3)).Values() is ["a"]);
-
-        // A follower that loses an object after the eviction sends the consumer to the leader.
-        var path = _store.GetFiles("*.log", SearchOption.AllDirectories).Single().FullName;
-        File.Move(path, path + ".away");
-        Assert.Equal(ErrorCode.NotLeaderOrFollower, (await FetchInRackAsync(2)).ErrorCode);
-        File.Move(path + ".away", path);
-        await Waiting.UntilAsync(async () => (await FetchInRackAsync(2)).Values() is ["a"]);
-
-        async Task<FetchResponse.PartitionData> FetchInRackAsync(int id)
-        {
-            using var client = await RawClient.ConnectAsync(cluster[id].KafkaEndpoints[0]);
-            var request = Batches.Fetch("t", 0, 0, int.MaxValue);
-            request.RackId = $"r{id}";
-            return (await client.RoundTripAsync<FetchRequest, FetchResponse>(request, 12)).Only();
-        }
-    }
-
-    [Fact]
-    [Slow(SlowBecause.RealTime)]
-    public async Task A_backup_is_incomplete_if_a_leader_has_another_store_than_the_controller()
-    {
-        await using var cluster = new BrokerCluster(3) { IsSteady = true };
-        int[] ids = [1, 2, 3];
-        await Task.WhenAll(ids.Select(id => cluster.StartAsync(id, options => options.Tiering.Url = UrlOf(id))));
-        await cluster.CreateAsync("a", [1]);
-        await cluster.CreateAsync("b", [2]);
-        await cluster.EverywhereAsync("b", static each => each.Leader.Value == 2);
-        using var api = new ApiClient(cluster[1]);
-
-        var (_, receipt, _) = await api.SettledAsync("backups", "{}");
-
-        Assert.Contains("the same tiering.url", receipt, StringComparison.Ordinal);
-
-        string UrlOf(int id) => new Uri(Path.Combine(_store.FullName, $"{id}")).AbsoluteUri;
     }
 
     [Theory]
@@ -166,7 +80,7 @@ public sealed class TieringTests : IDisposable
         return [.. response.Responses.SelectMany(static topic => topic.Partitions)];
     }
 
-    private async Task<BrokerServer> StartEvictedAsync(BrokerDependencies? dependencies = null)
+    private async Task<BrokerServer> StartEvictedAsync()
     {
         var options = new BrokerOptions
         {
@@ -175,7 +89,7 @@ public sealed class TieringTests : IDisposable
             Admin = { Port = 0 },
             Tiering = { Url = new Uri(_store.FullName).AbsoluteUri, UploadInterval = TimeSpan.FromSeconds(1) },
         };
-        var broker = await BrokerServer.StartAsync(options, dependencies, TestContext.Current.CancellationToken);
+        var broker = await BrokerServer.StartAsync(options, dependencies: null, TestContext.Current.CancellationToken);
         using var api = new ApiClient(broker);
         await api.SendAsync(
             "topics",

@@ -71,12 +71,12 @@ public sealed class RejoinCheckTests : IAsyncLifetime
 
     private Task CheckPassesAsync() =>
         BrokerCluster.EventuallyAsync(async () =>
-            (await HealthTests.GetAsync(_brokers[0].RunningServer, "/restartz")).Status == HttpStatusCode.OK
+            (await AdminEndpoint.GetAsync(_brokers[0].RunningServer, "/restartz")).Status == HttpStatusCode.OK
         );
 
     private Task CheckFailsAsync(params string[] reasons) =>
         BrokerCluster.EventuallyAsync(async () =>
-            await HealthTests.GetAsync(_brokers[0].RunningServer, "/restartz")
+            await AdminEndpoint.GetAsync(_brokers[0].RunningServer, "/restartz")
                 is (HttpStatusCode.ServiceUnavailable, var text)
             && reasons.All(reason => text.Contains(reason, StringComparison.Ordinal))
         );

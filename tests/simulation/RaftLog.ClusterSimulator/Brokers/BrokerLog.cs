@@ -7,7 +7,9 @@ namespace RaftLog.ClusterSimulator.Brokers;
 /// <summary>
 /// Adds a broker's log to the trace. The broker survives a bug by logging its exception, which must fail the run.
 /// </summary>
-internal sealed class BrokerLog(World world, SimulatedProcess process, int broker) : ILoggerFactory, ILogger
+internal sealed class BrokerLog(SimulatedCluster cluster, SimulatedProcess process, int broker)
+    : ILoggerFactory,
+        ILogger
 {
     public void AddProvider(ILoggerProvider provider) { }
 
@@ -30,9 +32,15 @@ internal sealed class BrokerLog(World world, SimulatedProcess process, int broke
     {
         if (!IsEnabled(logLevel))
             return;
+        cluster.Log?.Log(logLevel, eventId, state, exception, formatter);
+        var world = cluster.World;
         world.Mix(eventId.Id);
         world.Trace?.WriteLine($"{world.Now.TotalSeconds, 9:F4} broker {broker} logs: {formatter(state, exception)}");
-        if (logLevel >= LogLevel.Error && exception?.GetBaseException() is not (null or DiskException))
+        if (
+            logLevel >= LogLevel.Error
+            && exception?.GetBaseException() is not (null or DiskException)
+            && !cluster.ExpectedExceptions.Contains(exception.GetType())
+        )
             world.Fail("NothingThrows", $"broker {broker} logs: {formatter(state, exception)} {exception}");
     }
 }

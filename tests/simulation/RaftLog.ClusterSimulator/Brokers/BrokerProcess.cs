@@ -4,6 +4,7 @@ using RaftLog.Server;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Configuration;
+using RaftLog.Server.Observability;
 
 namespace RaftLog.ClusterSimulator.Brokers;
 
@@ -20,26 +21,31 @@ internal sealed class BrokerProcess
     private readonly SimulatedCluster _cluster;
     private IPeerNetwork? _network;
 
-    internal BrokerProcess(SimulatedCluster cluster, Machine machine, BrokerOptions options)
+    internal BrokerProcess(SimulatedCluster cluster, Machine machine, BrokerOptions options, CancellationToken giveUp)
     {
         var (world, disk) = (cluster.World, machine.Disk);
         (_cluster, Time) = (cluster, new SimulatedProcess(world) { WallClockSkew = machine.WallClockSkew });
         var dependencies = new BrokerDependencies
         {
-            LoggerFactory = new BrokerLog(world, Time, machine.Id),
+            LoggerFactory = new BrokerLog(cluster, Time, machine.Id),
             Time = Time,
             Random = new SeededRandomSource(world.Random.Fork()),
             BootId = $"boot-{machine.Boots}",
             FormatLevelMax = cluster.FormatLevelMax,
             PoisonsPayloads = true,
             Sessions = cluster.Sessions,
-            ObjectStore = cluster.OpenStore?.Invoke(Time),
+            ObjectStore = machine.OwnStore ?? cluster.OpenStore?.Invoke(Time),
             TuneTiering = cluster.TuneTiering,
             OpenDisk = _ => disk,
             StartDiskThreads = () => new SimulatedDiskThreads(Time, machine.NextDiskLatency),
-            OpenPeerNetwork = OpenNetwork,
-            OpenEndpoints = loggers =>
-                Endpoints = new SimulatedEndpoints(options, Time, loggers)
+            OpenPeerNetwork = self => OpenNetwork(self, machine.IsImpostor),
+            OpenEndpoints = (metrics, health, loggers) =>
+                Endpoints = new SimulatedEndpoints(
+                    options,
+                    Time,
+                    AdminEndpoints.CreateHandler(metrics, health),
+                    loggers
+                )
                 {
                     SourceNetwork = cluster.OpenSourceNetwork?.Invoke(Time),
                 },
@@ -48,7 +54,7 @@ internal sealed class BrokerProcess
             // Some jobs block until a pump has run, so a pump must not wait for the only thread.
             TuneReplication = static o => o with { DrainRoundsMax = int.MaxValue, ClosesInParallel = false },
         };
-        Started = Task.Run(() => BrokerServer.StartAsync(options, dependencies));
+        Started = Task.Run(() => BrokerServer.StartAsync(options, dependencies, giveUp), CancellationToken.None);
     }
 
     internal SimulatedProcess Time { get; }
@@ -68,6 +74,6 @@ internal sealed class BrokerProcess
     }
 
     /// <summary>A process that has ended may still run queued work items, which must not reach the cluster.</summary>
-    private IPeerNetwork OpenNetwork(PeerIdentity self) =>
-        _network = (Time.HasEnded ? new MemoryPeers() : _cluster.Peers).Open(self);
+    private IPeerNetwork OpenNetwork(PeerIdentity self, bool isImpostor) =>
+        _network = (Time.HasEnded ? new MemoryPeers() : _cluster.Peers).Open(self, isImpostor);
 }

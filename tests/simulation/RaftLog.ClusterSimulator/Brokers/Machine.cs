@@ -1,6 +1,7 @@
 using RaftLog.ClusterSimulator.Runtime;
 using RaftLog.Server;
 using RaftLog.Server.Configuration;
+using RaftLog.Storage.Objects;
 
 namespace RaftLog.ClusterSimulator.Brokers;
 
@@ -22,6 +23,12 @@ internal sealed class Machine(SimulatedCluster cluster, int id)
 
     internal double DiskLatencyMsMax { get; set; } = 2;
 
+    /// <summary>True for a second machine with the id of a broker. Messages to that id go to the first.</summary>
+    internal bool IsImpostor { get; init; }
+
+    /// <summary>Replaces the cluster's object store for this machine.</summary>
+    internal IObjectStore? OwnStore { get; set; }
+
     /// <summary>Null while no broker runs.</summary>
     internal BrokerProcess? Process { get; private set; }
 
@@ -30,13 +37,13 @@ internal sealed class Machine(SimulatedCluster cluster, int id)
     internal BrokerServer Server =>
         IsReady ? Process!.Started.Result : throw new InvalidOperationException($"Broker {id} is not ready.");
 
-    internal BrokerProcess Start(Action<BrokerOptions>? alter = null)
+    internal BrokerProcess Start(Action<BrokerOptions>? alter = null, CancellationToken giveUp = default)
     {
         if (Process is not null)
             throw new InvalidOperationException($"Broker {id} is already running.");
         var options = cluster.OptionsOf(id);
         alter?.Invoke(options);
-        return Process = new BrokerProcess(cluster, this, options);
+        return Process = new BrokerProcess(cluster, this, options, giveUp);
     }
 
     /// <summary>SIGTERM. Completes when the process has exited, or was killed meanwhile.</summary>

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.ClusterSimulator.Runtime;
 using RaftLog.Configs;
 using RaftLog.Replication.Tiering;
@@ -28,6 +29,12 @@ internal sealed class SimulatedCluster
     internal World World { get; }
 
     internal int Seeds { get; }
+
+    /// <summary>Also receives the log lines of all brokers.</summary>
+    internal ILogger? Log { get; init; }
+
+    /// <summary>The types of exception that a test provokes, and that a broker may therefore log as errors.</summary>
+    internal HashSet<Type> ExpectedExceptions { get; } = [];
 
     internal Network Network { get; }
 

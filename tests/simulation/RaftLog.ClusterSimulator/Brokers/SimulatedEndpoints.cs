@@ -28,11 +28,20 @@ internal sealed class SimulatedEndpoints : IUnboundEndpoints
     private readonly AdminAccess _access;
     private readonly ApiEndpoint _api;
 
-    internal SimulatedEndpoints(BrokerOptions options, SimulatedProcess process, ILoggerFactory loggers)
+    /// <summary>Serves the metrics and the health probes.</summary>
+    private readonly RequestDelegate _probes;
+
+    internal SimulatedEndpoints(
+        BrokerOptions options,
+        SimulatedProcess process,
+        RequestDelegate probes,
+        ILoggerFactory loggers
+    )
     {
         var logger = loggers.CreateLogger("RaftLog.Server");
         (_options, _access) = (options, new AdminAccess(token: null, tls: null, process, logger));
         _api = new ApiEndpoint(new ApiAccessControl(options, _access), logger);
+        _probes = probes;
         if (options.SchemaRegistry.Port is { } port)
             Registry = new RegistryListener(options, options.Listeners[0], port, tls: null, sasl: null);
     }
@@ -82,7 +91,7 @@ internal sealed class SimulatedEndpoints : IUnboundEndpoints
         await connection.DisposeAsync();
     }
 
-    internal Task ServeAsync(HttpContext request) => _api.InvokeAsync(request, static _ => Task.CompletedTask);
+    internal Task ServeAsync(HttpContext request) => _api.InvokeAsync(request, _probes);
 
     internal void AbortConnections()
     {

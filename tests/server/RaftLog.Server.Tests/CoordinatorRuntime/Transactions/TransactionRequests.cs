@@ -1,6 +1,7 @@
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 

@@ -8,6 +8,7 @@ using RaftLog.Replication.Writing;
 using RaftLog.Server.KafkaApi.Produce;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Security;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 

@@ -8,6 +8,7 @@ using RaftLog.Protocol.Messages;
 using RaftLog.Records;
 using RaftLog.Server.KafkaApi.Produce;
 using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 

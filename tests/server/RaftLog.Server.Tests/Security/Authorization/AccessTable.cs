@@ -2,6 +2,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Security.Authorization;
 using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
+using RaftLog.TestKit.Brokers;
 using static RaftLog.Protocol.AclOperation;
 
 namespace RaftLog.Server.Tests.Security.Authorization;
