@@ -34,12 +34,6 @@ internal sealed class BrokerCluster : IAsyncDisposable
     /// <summary>The highest format level supported by brokers started from now on. Simulates another release.</summary>
     internal int FormatLevelMax { get; set; } = ClusterFeatures.FormatLevelMax;
 
-    /// <summary>The configured <c>cluster.id</c>; null for a random id.</summary>
-    internal string? ClusterId { get; init; }
-
-    /// <summary>The skew of each broker's wall clock.</summary>
-    internal Func<int, TimeSpan> ClockAhead { get; init; } = static _ => TimeSpan.Zero;
-
     /// <summary>Supplies a broker's disk, or null for the default in-memory disk.</summary>
     internal Func<int, IDisk?> OwnDisk { get; init; } = static _ => null;
 
@@ -73,37 +67,18 @@ internal sealed class BrokerCluster : IAsyncDisposable
     internal Task StartAllAsync(params int[] ids) =>
         Task.WhenAll(ids.Select(id => StartAsync(id))).WaitAsync(WaitTimeout);
 
-    internal Task<BrokerServer> StartAsync(int id, Action<BrokerOptions>? alter = null) =>
-        StartAsync(id, alter, giveUp: null);
-
-    /// <summary>Starts a broker whose startup is not expected to complete.</summary>
-    internal Task<BrokerServer> StartAsync(int id, CancellationTokenSource giveUp) =>
-        StartAsync(id, alter: null, giveUp);
-
-    private async Task<BrokerServer> StartAsync(int id, Action<BrokerOptions>? alter, CancellationTokenSource? giveUp)
+    internal async Task<BrokerServer> StartAsync(int id, Action<BrokerOptions>? alter = null)
     {
-        var broker = Create(id, alter, OwnDisk(id) ?? DiskOf(id), isImpostor: false);
-        await broker.StartAsync(giveUp?.Token ?? TestContext.Current.CancellationToken);
+        var broker = Create(id, alter, OwnDisk(id) ?? DiskOf(id));
+        await broker.StartAsync(TestContext.Current.CancellationToken);
         _brokers[id] = broker;
         return this[id];
-    }
-
-    /// <summary>Starts a second broker with a running broker's id and an empty disk.</summary>
-    internal async Task StartImpostorAsync(int id)
-    {
-        await using var broker = Create(id, alter: null, new MemoryDisk(), isImpostor: true);
-        await broker.StartAsync(CancellationToken.None);
     }
 
     /// <summary>Simulates kill -9: notifies no peers, and writes no clean shutdown marker.</summary>
     internal Task KillAsync(int id) => RemoveAsync(id, static broker => broker.CrashAsync());
 
     internal Task StopAsync(int id) => RemoveAsync(id, static broker => broker.StopAsync(TimeSpan.FromSeconds(4)));
-
-    /// <summary>Replaces a broker's disk with an empty one.</summary>
-    internal void Wipe(int id) => _disks.TryRemove(id, out _);
-
-    internal void Wipe(int id, MemoryDisk with) => _disks[id] = with;
 
     internal MemoryDisk DiskOf(int id) => _disks.GetOrAdd(id, static _ => new MemoryDisk());
 
@@ -197,7 +172,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
         await broker.DisposeAsync();
     }
 
-    private HostedBroker Create(int id, Action<BrokerOptions>? alter, IDisk disk, bool isImpostor) =>
+    private HostedBroker Create(int id, Action<BrokerOptions>? alter, IDisk disk) =>
         new(
             new EmbeddedBrokerOptions
             {
@@ -207,19 +182,13 @@ internal sealed class BrokerCluster : IAsyncDisposable
                 Alter = options =>
                 {
                     options.Node.DataDir = $"/data/node-{id}";
-                    options.Cluster.Id = ClusterId;
                     options.SchemaRegistry.Port = null;
                     if (IsSteady)
                         options.Cluster.ElectionTimeout = TimeSpan.FromSeconds(3);
                     alter?.Invoke(options);
                 },
             },
-            new ClusterNodeSettings(id, _seeds, self => Network.Open(self, isImpostor))
-            {
-                Disk = disk,
-                DuplicateRegistrationTimeout = TimeSpan.FromSeconds(3),
-                Clock = new ShiftedTime(ClockAhead(id)),
-            }
+            new ClusterNodeSettings(id, _seeds, self => Network.Open(self)) { Disk = disk }
         );
 }
 
