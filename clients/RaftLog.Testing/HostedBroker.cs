@@ -67,13 +67,13 @@ internal sealed class HostedBroker : IAsyncDisposable
     {
         _node = node;
         _formatLevelMax = options.FormatLevelMax;
-        _clock = node?.Clock ?? options.Clock;
+        _clock = options.Clock;
         (_tuneRequests, _poisonsPayloads) = (options.TuneRequests, options.PoisonsPayloads);
         _sessions = options.SessionTimeout is { } timeout
             ? Sessions with
             {
                 Timeout = timeout,
-                DuplicateRegistrationTimeout = node?.DuplicateRegistrationTimeout ?? timeout * 2,
+                DuplicateRegistrationTimeout = timeout * 2,
             }
             : Sessions;
         _loggers = options.LoggerFactory;

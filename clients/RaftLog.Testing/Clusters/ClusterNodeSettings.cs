@@ -19,10 +19,4 @@ internal sealed record ClusterNodeSettings(int NodeId, int Seeds, Func<PeerIdent
 
     /// <summary>Replaces the in-memory disk. A crash then simulates only a process kill.</summary>
     internal IDisk? Disk { get; init; }
-
-    /// <summary>Replaces the system clock and <see cref="Time"/>.</summary>
-    internal TimeProvider? Clock { get; init; }
-
-    /// <summary>The wait for another process with this broker's id; null for twice the session timeout.</summary>
-    internal TimeSpan? DuplicateRegistrationTimeout { get; init; }
 }
