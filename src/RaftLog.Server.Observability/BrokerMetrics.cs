@@ -80,7 +80,7 @@ public sealed class BrokerMetrics
             "dotnet_gc_heap_total_allocated_bytes_total",
             "Bytes allocated on the managed heap since the start."
         );
-        Registry.AddBeforeCollectCallback(() => allocated.IncTo(GC.GetTotalAllocatedBytes()));
+        Registry.BeforeScrape(() => allocated.IncTo(GC.GetTotalAllocatedBytes()));
     }
 
     /// <summary>The registry exported at <c>/metrics</c>.</summary>

@@ -49,7 +49,7 @@ public sealed class CompactionMetrics
             "raftlog_compaction_pending_partitions",
             "Replicas on this broker that have not yet compacted up to the offset set by their leader."
         );
-        registry.AddBeforeCollectCallback(() => pending.Set(_cleaner?.PendingCount ?? 0));
+        registry.BeforeScrape(() => pending.Set(_cleaner?.PendingCount ?? 0));
     }
 
     internal void Watch(Cleaner cleaner) => _cleaner = cleaner;

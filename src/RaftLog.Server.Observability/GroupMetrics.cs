@@ -90,7 +90,7 @@ public sealed class GroupMetrics : IGroupObserver
             "raftlog_groups_without_series",
             "Groups whose series were dropped at the cardinality limit."
         );
-        registry.AddBeforeCollectCallback(CollectAsync);
+        registry.BeforeScrape(CollectAsync);
     }
 
     /// <summary>Sets the source to read at each scrape; null when the broker stops.</summary>

@@ -41,7 +41,7 @@ internal sealed class HealthMetrics
             "Partitions of the whole cluster that have no leader. Exported like raftlog_cluster_problems. Should be absent.",
             new GaugeConfiguration { SuppressInitialValue = true }
         );
-        registry.AddBeforeCollectCallback(CollectAsync);
+        registry.BeforeScrape(CollectAsync);
     }
 
     internal void ReadFrom(Func<Task<HealthSample>> source)

@@ -31,7 +31,7 @@ public sealed class IdentityMetrics
 
         var uptime = factory.CreateGauge("raftlog_uptime_seconds", "Seconds since this broker started.");
         var created = time.GetTimestamp();
-        registry.AddBeforeCollectCallback(() => uptime.Set(time.GetElapsedTime(created).TotalSeconds));
+        registry.BeforeScrape(() => uptime.Set(time.GetElapsedTime(created).TotalSeconds));
     }
 
     /// <summary>Publishes the broker's identity, once the cluster id has been read from the data directory.</summary>

@@ -80,7 +80,7 @@ internal sealed class MirrorMetrics
                 "source"
             )
         );
-        registry.AddBeforeCollectCallback(Collect);
+        registry.BeforeScrape(Collect);
     }
 
     internal void ReadFrom(Func<MirrorSample> source) => _source = source;

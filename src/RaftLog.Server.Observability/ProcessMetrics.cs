@@ -16,12 +16,12 @@ internal static class ProcessMetrics
     internal static void Register(MetricFactory factory, CollectorRegistry registry)
     {
         var resident = factory.CreateGauge("process_resident_memory_bytes", "Resident memory size in bytes.");
-        registry.AddBeforeCollectCallback(() => resident.Set(Environment.WorkingSet));
+        registry.BeforeScrape(() => resident.Set(Environment.WorkingSet));
         if (!Directory.Exists(Descriptors))
             return;
 
         var open = factory.CreateGauge("process_open_fds", "Number of open file descriptors.");
-        registry.AddBeforeCollectCallback(() => open.Set(CountDescriptors()));
+        registry.BeforeScrape(() => open.Set(CountDescriptors()));
         if (ReadDescriptorsMax(Limits) is { } max)
             factory.CreateGauge("process_max_fds", "Maximum number of open file descriptors.").Set(max);
     }

@@ -50,7 +50,7 @@ internal sealed class ResourceMetrics(MetricFactory factory, CollectorRegistry r
     internal void WatchDescriptors(string pool, int limit, Func<int> used, Func<long> evictions)
     {
         _descriptorsMax.WithLabels(pool).Set(limit);
-        registry.AddBeforeCollectCallback(() =>
+        registry.BeforeScrape(() =>
         {
             _descriptors.WithLabels(pool).Set(used());
             _evictions.WithLabels(pool).IncTo(evictions());
@@ -84,5 +84,5 @@ internal sealed class ResourceMetrics(MetricFactory factory, CollectorRegistry r
             bytes
         );
 
-    private void Watch(IGauge gauge, Func<long> read) => registry.AddBeforeCollectCallback(() => gauge.Set(read()));
+    private void Watch(IGauge gauge, Func<long> read) => registry.BeforeScrape(() => gauge.Set(read()));
 }

@@ -22,7 +22,7 @@ internal sealed class ScrubMetrics
             "raftlog_scrub_last_pass_timestamp_seconds",
             "Unix time at which the background scrub last completed a pass over all replicas; 0 before the first pass."
         );
-        registry.AddBeforeCollectCallback(() =>
+        registry.BeforeScrape(() =>
         {
             if (_scrubber is not { } scrubber)
                 return;

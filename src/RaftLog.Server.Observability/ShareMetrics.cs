@@ -85,7 +85,7 @@ internal sealed class ShareMetrics
             "topic",
             "event"
         );
-        registry.AddBeforeCollectCallback(Collect);
+        registry.BeforeScrape(Collect);
 
         ExpiringGaugeSeries Gauge(string name, string help) =>
             new(factory.CreateGauge(name, help, "group", "topic", "partition"));

@@ -76,7 +76,7 @@ public sealed class StateMetrics
         _roles = [.. RoleNames.Select(role => groups.WithLabels(role))];
         _cluster = new ClusterGauges(factory);
         _partitions = perPartition ? new PartitionGauges(factory) : null;
-        registry.AddBeforeCollectCallback(Collect);
+        registry.BeforeScrape(Collect);
     }
 
     /// <summary>

@@ -30,7 +30,7 @@ internal sealed class TieringMetrics(MetricFactory factory, CollectorRegistry re
             )
         );
         var scrape = new Lock();
-        registry.AddBeforeCollectCallback(() =>
+        registry.BeforeScrape(() =>
         {
             var led = partitions()
                 .Where(static each => each.Status.IsLeader)
@@ -69,7 +69,7 @@ internal sealed class TieringMetrics(MetricFactory factory, CollectorRegistry re
             "raftlog_tiering_checksum_failures_total",
             "Reads from the object store that returned corrupt bytes."
         );
-        registry.AddBeforeCollectCallback(() =>
+        registry.BeforeScrape(() =>
         {
             corrupt.IncTo(client.ChecksumFailures);
             foreach (var operation in Enum.GetValues<ObjectOperation>())

@@ -47,7 +47,7 @@ internal sealed class TransactionMetrics
             "raftlog_transaction_oldest_age_seconds",
             "The age of the oldest open transaction. Consumers with read_committed wait for it."
         );
-        registry.AddBeforeCollectCallback(CollectAsync);
+        registry.BeforeScrape(CollectAsync);
     }
 
     internal void ReadFrom(Func<Task<TransactionSample[]>> source) => Volatile.Write(ref _source, source);
