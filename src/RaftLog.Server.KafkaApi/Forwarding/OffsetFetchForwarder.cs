@@ -15,9 +15,9 @@ namespace RaftLog.Server.KafkaApi.Forwarding;
 /// group's coordinator forwards the request, and waits while the next coordinator is elected or loads.
 /// </summary>
 /// <remarks>
-/// librdkafka never repeats an OffsetFetch that got NOT_COORDINATOR (its issue 5586): the consumer keeps its
-/// partitions and reads nothing. Clients learn of the change from their other requests. Only admin clients ask for
-/// several groups at once, and they do repeat the request.
+/// librdkafka never repeats an OffsetFetch that got a coordinator error (its issue 5586): the consumer keeps its
+/// partitions and reads nothing. So it gets the offsets, or REQUEST_TIMED_OUT, which it retries. Clients learn of the
+/// change from their other requests. Only admin clients ask for several groups at once, and they do repeat the request.
 /// </remarks>
 internal sealed class OffsetFetchForwarder(
     IRequestHandler handler,
@@ -43,7 +43,9 @@ internal sealed class OffsetFetchForwarder(
             && request.Groups.Count <= 1
             && groups.TryLocate(request.Groups is [var group] ? group.GroupId : request.GroupId, out var partition)
         )
-            attempt = await FetchFromCoordinatorAsync(context, request, partition) ?? attempt;
+            attempt = await FetchFromCoordinatorAsync(context, request, partition)
+                ?? TimedOut(context, request)
+                ?? attempt;
         context.RecordError(attempt.Error);
         return attempt.Response;
     }
@@ -53,6 +55,12 @@ internal sealed class OffsetFetchForwarder(
         OffsetFetchRequest request,
         ErrorCode error
     ) => (OffsetFetchResponse?)handler.BuildErrorResponse(context, request, error);
+
+    /// <summary>Returns null for a client that needs the coordinator error to look for another coordinator.</summary>
+    private Attempt? TimedOut(RequestContext context, OffsetFetchRequest request) =>
+        context.Client.IsLibrdkafka && BuildErrorResponse(context, request, ErrorCode.RequestTimedOut) is { } response
+            ? new Attempt(ErrorCode.RequestTimedOut, response)
+            : null;
 
     /// <summary>Returns null if no coordinator responds in time.</summary>
     private async Task<Attempt?> FetchFromCoordinatorAsync(

@@ -55,6 +55,30 @@ public sealed class GroupCoordinatorTests
             Assert.Equal(ErrorCode.NotCoordinator, await CommitAsync(cluster[before], 2));
         });
 
+    [Theory]
+    [InlineData("librdkafka", ErrorCode.RequestTimedOut)]
+    [InlineData("apache-kafka-java", ErrorCode.NotCoordinator)]
+    public Task Without_a_coordinator_OffsetFetch_gets_an_error_that_its_client_retries(
+        string software,
+        ErrorCode expected
+    ) =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await ScenarioCluster.FormedAsync(3);
+            await cluster.CreateAsync("orders", 1);
+            await CommitAtCoordinatorAsync(cluster, 1);
+            var asked = Others(await CoordinatorAsync(cluster)).First();
+            using var client = cluster[asked].Connect();
+            await client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(
+                new() { ClientSoftwareName = software, ClientSoftwareVersion = "1" },
+                3
+            );
+
+            cluster.Network.Isolate(asked, [.. Others(asked)]);
+
+            Assert.Equal((expected, -1), await FetchAsync(client));
+        });
+
     [Fact]
     public Task An_isolated_coordinator_returns_no_offsets_though_it_has_not_stepped_down() =>
         SimulateAsync(async () =>

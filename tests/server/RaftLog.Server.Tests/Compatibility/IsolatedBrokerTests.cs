@@ -25,4 +25,27 @@ public sealed class IsolatedBrokerTests
             (await producer.ProduceAsync("orders", message, cancellation)).Status
         );
     }
+
+    [Fact]
+    public async Task Consumer_starts_reading_after_its_group_had_no_coordinator()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var cluster = await TestCluster.StartAsync(cancellationToken: cancellation);
+        await cluster.CreateTopicAsync("orders", cancellationToken: cancellation);
+        using var producer = Client.Producer(cluster.BootstrapServers);
+        var written = await producer.ProduceAsync("orders", new() { Value = [1] }, cancellation);
+        using var consumer = Client.Consumer(cluster.BootstrapServers);
+        consumer.Committed([written.TopicPartition], Client.WaitMax);
+        consumer.Commit([written.TopicPartitionOffset]);
+
+        cluster.Isolate(1);
+        cluster.Isolate(2);
+        consumer.Assign(written.TopicPartition);
+
+        // This outlasts the broker's wait for a coordinator.
+        Assert.Null(consumer.Consume(TimeSpan.FromSeconds(8)));
+        cluster.Heal();
+
+        Assert.Equal(written.Offset, consumer.Consume(Client.WaitMax)?.Offset);
+    }
 }

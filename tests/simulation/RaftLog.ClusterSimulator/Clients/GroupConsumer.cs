@@ -16,6 +16,7 @@ internal abstract class GroupConsumer(GroupMember member, Habits habits, Ledger 
 
     internal async Task RunAsync()
     {
+        Client.Software = habits.HasFlag(Habits.NeverRetriesOffsetFetch) ? "librdkafka" : null;
         while (true)
         {
             await PrepareAsync();
@@ -71,7 +72,10 @@ internal abstract class GroupConsumer(GroupMember member, Habits habits, Ledger 
             await PrepareAsync();
             var sentAt = Client.World.Now;
             var response = await Client.SendAsync<OffsetFetchResponse>(member.Coordinator, request, 7);
-            if (response.Error() == ErrorCode.NotCoordinator && habits.HasFlag(Habits.NeverRetriesOffsetFetch))
+            if (
+                response.Error() is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable
+                && habits.HasFlag(Habits.NeverRetriesOffsetFetch)
+            )
             {
                 Client.World.Count("consumer stalls", Client.Name);
                 return null;

@@ -10,8 +10,8 @@ internal enum Habits
     CommitsAfterRemoval = 1,
 
     /// <summary>
-    /// Like librdkafka (its issue 5586): after an OffsetFetch that got NOT_COORDINATOR, it keeps its partitions and
-    /// reads nothing.
+    /// Like librdkafka (its issue 5586): after an OffsetFetch that got a coordinator error, it keeps its partitions
+    /// and reads nothing.
     /// </summary>
     NeverRetriesOffsetFetch = 2,
 }

@@ -23,6 +23,9 @@ internal sealed class KafkaClient(SimulatedCluster cluster, string name)
 
     internal SimulatedProcess Time { get; } = new(cluster.World);
 
+    /// <summary>The name that each new connection reports in ApiVersions; null sends no such request.</summary>
+    internal string? Software { get; set; }
+
     internal TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(8);
 
     /// <summary>The number of requests that got no response, and may therefore still be on their way.</summary>
@@ -45,7 +48,17 @@ internal sealed class KafkaClient(SimulatedCluster cluster, string name)
         where TResponse : class, IKafkaMessage<TResponse>
     {
         if (_connections.GetValueOrDefault((broker, purpose)) is not { IsClosed: false } connection)
+        {
             _connections[(broker, purpose)] = connection = new KafkaConnection(this, broker);
+            if (Software is not null)
+                _ = connection.SendAsync(
+                    ApiKey.ApiVersions,
+                    3,
+                    new ApiVersionsRequest { ClientSoftwareName = Software, ClientSoftwareVersion = "1" },
+                    RequestTimeout
+                );
+        }
+
         var timeout = TResponse.Api is ApiKey.JoinGroup or ApiKey.ElectLeaders ? 4 * RequestTimeout : RequestTimeout;
         var response = (TResponse?)await connection.SendAsync(TResponse.Api, version, request, timeout);
         if (response is null)
