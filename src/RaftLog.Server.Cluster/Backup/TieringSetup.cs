@@ -3,6 +3,7 @@ using RaftLog.Azure;
 using RaftLog.Primitives;
 using RaftLog.Replication.Tiering;
 using RaftLog.S3;
+using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security;
 using RaftLog.Storage.Objects;
@@ -18,7 +19,8 @@ internal static class TieringSetup
     /// <exception cref="BrokerStartException">A key file or the CA file cannot be used.</exception>
     internal static RemoteStorage? Open(
         BrokerOptions options,
-        Func<RemoteStorageOptions, RemoteStorageOptions> adjust,
+        MemoryBudget memory,
+        Func<RemoteStorageOptions, RemoteStorageOptions> tune,
         IObjectStore? replacement,
         TimeProvider time,
         ILoggerFactory loggers
@@ -35,7 +37,7 @@ internal static class TieringSetup
             ConcurrentUploads = tiering.ConcurrentUploads,
             CacheBytes = tiering.CacheSize,
         };
-        return new RemoteStorage(store, adjust(limits), new NodeId(options.Node.Id), time, logger);
+        return new RemoteStorage(store, tune(memory.Apply(limits)), new NodeId(options.Node.Id), time, logger);
     }
 
     private static IObjectStore OpenStore(StoreUrl url, TieringOptions tiering, ILogger logger)

@@ -57,13 +57,7 @@ internal sealed class BrokerNode
         FormatLevelMax = dependencies.FormatLevelMax;
         OwnsProcess = dependencies.OwnsProcess;
         _certificates = metrics.Certificates;
-        Remote = TieringSetup.Open(
-            options,
-            tiering => dependencies.TuneTiering(memory.Apply(tiering)),
-            dependencies.ObjectStore,
-            time,
-            loggers
-        );
+        Remote = TieringSetup.Open(options, memory, dependencies.TuneTiering, dependencies.ObjectStore, time, loggers);
         var directory = storage.Directory;
         var clusterId = directory.Formation is { IsComplete: false } ? null : directory.ClusterId;
         Identity = new PeerIdentity(directory.NodeId, directory.NodeUuid, Random.NewGuid(), clusterId);
