@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
-using Microsoft.AspNetCore.Http;
 using RaftLog.ClusterSimulator.Brokers;
+using RaftLog.ClusterSimulator.Clients;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.Observability;
 
@@ -21,7 +21,8 @@ internal sealed class ScenarioBroker(SimulatedCluster cluster, Machine machine)
 
     internal Task Completion => _server.Completion;
 
-    internal RawClient Connect() => new(new ClientStream(cluster, machine.Id, _endpoints));
+    internal RawClient Connect() =>
+        new(new ConnectionStream(cluster, cluster.NewClientHost(), machine.Id, new(cluster.World)));
 
     internal async Task<(HttpStatusCode Status, string Text)> GetAsync(string path)
     {
@@ -42,18 +43,9 @@ internal sealed class ScenarioBroker(SimulatedCluster cluster, Machine machine)
         string? json = null
     )
     {
-        var (url, context, body) = (new Uri($"http://localhost{path}"), new DefaultHttpContext(), new MemoryStream());
-        var (request, response) = (context.Request, context.Response);
-        (request.Method, request.Host) = (method.Method, new(url.Host));
-        (request.Path, request.QueryString) = (url.AbsolutePath, new(url.Query));
-        context.Connection.RemoteIpAddress = context.Connection.LocalIpAddress = IPAddress.Loopback;
-        response.Body = body;
-        if (json is not null)
-        {
-            request.Body = new MemoryStream(Encoding.UTF8.GetBytes(json));
-            (request.ContentType, request.ContentLength) = ("application/json", request.Body.Length);
-        }
-
+        using var body = new MemoryStream();
+        var context = new HttpCall(method.Method, path, json ?? "").NewContext(body);
+        var response = context.Response;
         await _endpoints.ServeAsync(context);
         return ((HttpStatusCode)response.StatusCode, Encoding.UTF8.GetString(body.ToArray()), response.ContentType);
     }

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http.Features;
 namespace RaftLog.ClusterSimulator.Brokers;
 
 /// <summary>The broker's end of a client connection.</summary>
-/// <param name="clientHost">Serves as the client's IP address.</param>
+/// <param name="clientHost">Serves as the client's port.</param>
 /// <param name="send">Sends bytes to the client.</param>
 /// <param name="close">Tells the client that the connection has closed. Called once.</param>
 internal sealed class ServerConnection(int clientHost, Action<byte[]> send, Action close)
@@ -30,7 +30,7 @@ internal sealed class ServerConnection(int clientHost, Action<byte[]> send, Acti
 
     public override IDictionary<object, object?> Items { get; set; } = new Dictionary<object, object?>();
 
-    public override EndPoint? RemoteEndPoint { get; set; } = new IPEndPoint(clientHost, 0);
+    public override EndPoint? RemoteEndPoint { get; set; } = new IPEndPoint(IPAddress.Loopback, clientHost);
 
     public override CancellationToken ConnectionClosed => _closed.Token;
 

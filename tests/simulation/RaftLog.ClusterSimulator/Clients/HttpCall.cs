@@ -42,7 +42,8 @@ internal sealed record HttpCall(string Method, string Target, string Json = "")
         }
     }
 
-    private DefaultHttpContext NewContext(Stream response)
+    /// <summary>Creates the request of a client on the broker's machine.</summary>
+    internal DefaultHttpContext NewContext(Stream response)
     {
         var url = new Uri($"http://localhost{Target}");
         return new DefaultHttpContext
