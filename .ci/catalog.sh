@@ -42,15 +42,18 @@ part_simulator() {
   job=release run "clusters, ten million events" "${building[@]}" "$simulator" ci --draw "$seed" --events 10000000
   job=release run "whole brokers find planted bugs" "${building[@]}" \
     dotnet run -c Release -p:BugBank=true --project tests/simulation/RaftLog.ClusterSimulator -- bugbank
-  local regression early=true
+  local model regression early=true
   for regression in 90 766 933 823549750; do run "share groups, seed $regression" "$simulator" shares --seed $regression --events 10000; done
   run "full disks, seed 1009884953" "$simulator" disks --seed 1009884953
   job=search run "whole brokers" "$cluster_simulator" --seeds "$(seeds 50)"
   run "whole brokers, replayed" "$cluster_simulator" --seeds "$(seeds 10)" --replay
+  run "backups, replayed" "$cluster_simulator" backups --seeds "$(seeds 3)" --replay
   job=search run "share groups" "$simulator" shares --seeds "$(seeds 100)" --events 10000
   job=search run "full disks" "$simulator" disks --seeds "$(seeds 30)"
-  job=search run "backups" "$simulator" backups --seeds "$(seeds 100)"
-  job=search run "branches" "$simulator" branches --seeds "$(seeds 100)"
+  job=search run "backups" "$cluster_simulator" backups --seeds "$(seeds 50)"
+  for model in unclean-elections restores promotions; do
+    job=search run "branches, $model" "$cluster_simulator" $model --seeds "$(seeds 30)"
+  done
   # Only seeds from these values on have every disk fault, and tiered storage.
   job=search run "cluster seeds" "$simulator" --seeds "$(seeds 100 5000000000000000)"
   job=search run "tiering" "$simulator" --seeds "$(seeds 100 10000000000000000)"

@@ -58,7 +58,7 @@ public static partial class Bank
             Seed = SeedNumber().Match(foundBy) is { Success: true } seed
                 ? ulong.Parse(seed.Groups[1].Value, CultureInfo.InvariantCulture)
                 : 0,
-            Model = Array.Find<string>(["brokers", "elections", "restores", "promotions", "backups"], name =>
+            Model = Array.Find<string>(["brokers", "unclean-elections", "restores", "promotions", "backups"], name =>
                 foundBy.Contains($" in `{name}`", StringComparison.Ordinal)
             ),
             ChaosSuite = SuiteCommand().Match(foundBy) is { Success: true } suite ? suite.Groups[1].Value : null,

@@ -6,7 +6,7 @@ namespace RaftLog.ClusterSimulator;
 /// <summary>Enables one planted bug at a time, and runs ordinary seeds until one fails because of it.</summary>
 internal static class BugSearch
 {
-    private const ulong SeedsMax = 300;
+    private const ulong SeedsMax = 600;
 
     /// <param name="names">Empty for all bugs that the bank assigns to this simulator.</param>
     internal static async Task<int> RunAsync(string[] names)

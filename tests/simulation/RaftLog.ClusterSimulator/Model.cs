@@ -11,7 +11,7 @@ internal sealed record Model(string Name, Func<World, Task> Scenario)
     internal static IReadOnlyList<Model> All { get; } =
     [
         new("brokers", static world => SeedRun.RunAsync(world)),
-        new("elections", static world => SeedRun.RunAsync(world, Incident.LostMajority)),
+        new("unclean-elections", static world => SeedRun.RunAsync(world, Incident.LostMajority)),
         new("restores", static world =>
             SeedRun.RunAsync(world, Incident.ClusterRestore, Incident.TopicRestore, Incident.Rollback)
         ),

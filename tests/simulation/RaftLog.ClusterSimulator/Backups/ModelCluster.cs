@@ -18,7 +18,9 @@ internal sealed record ClusterSnapshot(
     ImmutableDictionary<RaftGroupId, PartitionLedger> Ledgers
 );
 
-/// <summary>A cluster of one broker, running or stopped. The checker reads the broker's metadata and catalogs.</summary>
+/// <summary>
+/// A cluster of one broker, running or stopped. The checker reads the broker's metadata and catalogs.
+/// </summary>
 internal sealed class ModelCluster(string name, Bucket bucket, ClusterSnapshot origin) : IObjectStore
 {
     /// <summary>The shortest silence after which a take-over may delete.</summary>

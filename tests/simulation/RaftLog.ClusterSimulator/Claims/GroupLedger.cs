@@ -45,8 +45,8 @@ internal sealed class GroupLedger(World world, Losses losses)
     internal void CheckFetches() => _fetches.ForEach(Check);
 
     /// <summary>
-    /// The offset must be that of a commit that no acknowledged commit has followed. An election moves it back only as far
-    /// as records are lost.
+    /// The offset must be that of a commit that no acknowledged commit has followed. An election moves it back only as
+    /// far as records are lost.
     /// </summary>
     private void Check(Fetch fetch)
     {

@@ -2,7 +2,9 @@ using RaftLog.ClusterSimulator.Clients;
 
 namespace RaftLog.ClusterSimulator.Claims;
 
-/// <summary>The values that groups write. An output names its input, and a client whose name begins with the group.</summary>
+/// <summary>
+/// The values that groups write. An output names its input, and a client whose name begins with the group.
+/// </summary>
 internal static class Outputs
 {
     private const char Separator = '>';

@@ -27,7 +27,9 @@ internal sealed class RecordLedger(World world, Losses losses)
 
     internal void Read(List<Record> records, TimeSpan sentAt) => records.ForEach(record => _lastRead[record] = sentAt);
 
-    /// <summary>Notes that a partition continues from a copy, which must have all records from before its time.</summary>
+    /// <summary>
+    /// Notes that a partition continues from a copy, which must have all records from before its time.
+    /// </summary>
     /// <param name="partition">The partition.</param>
     /// <param name="copiedAt">The time of the last successful backup or checkpoint.</param>
     /// <param name="end">The end that the recovery has reported, if any.</param>

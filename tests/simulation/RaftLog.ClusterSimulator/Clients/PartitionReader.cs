@@ -34,7 +34,7 @@ internal sealed class PartitionReader(KafkaClient client, TopicPartition partiti
         var response = await client.SendAsync<FetchResponse>(partition, NextFetch(), 12);
         if (response.Error() == ErrorCode.OffsetOutOfRange)
             await SeekAsync(Latest);
-        else if (response.Error() != ErrorCode.None)
+        else if (response.Error() != ErrorCode.None || response is { Responses: [] })
             await client.BackOffAsync();
         else
         {

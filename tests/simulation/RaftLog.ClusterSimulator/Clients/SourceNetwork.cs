@@ -5,7 +5,9 @@ using RaftLog.Server.Mirroring;
 
 namespace RaftLog.ClusterSimulator.Clients;
 
-/// <summary>Connects a standby's broker to the primary, where all of the standby's brokers are one client host.</summary>
+/// <summary>
+/// Connects a standby's broker to the primary, where all of the standby's brokers are one client host.
+/// </summary>
 internal sealed class SourceNetwork(SimulatedCluster source, SimulatedProcess process) : ISourceNetwork
 {
     internal const int Host = 100;

@@ -94,12 +94,13 @@ internal sealed class BackupProcedures(Deployment deployment)
         await AwaitPartitionsAsync();
     }
 
-    /// <summary>Takes the groups' input back to any backup, while their members keep running.</summary>
+    /// <summary>Takes the groups' input back to any backup. Their members usually keep running.</summary>
     internal async Task RestoreTopicAsync()
     {
         var (backup, ledger) = (_world.Pick(_backups), deployment.Ledger);
-        deployment.Workload.Stop(static application =>
-            application is null or Application.Transfers or Application.Redrive
+        var stopsAll = _world.Random.Chance(0.3);
+        deployment.Workload.Stop(application =>
+            application is null or Application.Transfers or Application.Redrive || stopsAll
         );
         ledger.Losses.BeginRecovery();
         if (_world.Random.Chance(0.3))

@@ -59,7 +59,9 @@ internal sealed class BrokerRemoval(Site site, Machine machine)
         return !placement.Reassignments.Any();
     }
 
-    /// <summary>Returns true if the broker is no voter. A successor is added first, so that three voters remain.</summary>
+    /// <summary>
+    /// Returns true if the broker is no voter. A successor is added first, so that three voters remain.
+    /// </summary>
     private async Task<bool> TryRemoveVoterAsync()
     {
         var describe = new DescribeQuorumRequest

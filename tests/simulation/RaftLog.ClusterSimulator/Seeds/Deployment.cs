@@ -4,7 +4,9 @@ using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.ClusterSimulator.Seeds;
 
-/// <summary>The clusters and the clients of one seed. A recovery can replace the cluster that the clients use.</summary>
+/// <summary>
+/// The clusters and the clients of one seed. A recovery can replace the cluster that the clients use.
+/// </summary>
 internal sealed class Deployment
 {
     internal Deployment(World world, Incident[] focus)

@@ -18,7 +18,9 @@ internal enum Procedure
     /// <summary>Deletes the records that all groups have committed, as Kafka Streams does.</summary>
     Trim,
 
-    /// <summary>This and the later procedures change the layout, so they wait until the last incident is over.</summary>
+    /// <summary>
+    /// This and the later procedures change the layout, so they wait until the last incident is over.
+    /// </summary>
     Reassignment,
 
     /// <summary>Deletes and creates a topic that the workload does not use.</summary>
@@ -116,6 +118,7 @@ internal sealed class Operator(Deployment deployment, BackupProcedures backups)
             _swarm.PartitionsOf(
                 Topics.Events,
                 Topics.Events,
+                Topics.Results,
                 Topics.Results,
                 TopicNames.ConsumerOffsets,
                 TopicNames.TransactionState,

@@ -12,7 +12,9 @@ namespace RaftLog.ClusterSimulator.Seeds;
 /// otherwise mask each other.
 /// </summary>
 /// <param name="Random">The seed's generator.</param>
-/// <param name="Focus">The incidents that this seed draws from; empty for an ordinary seed, which may have none.</param>
+/// <param name="Focus">
+/// The incidents that this seed draws from; empty for an ordinary seed, which may have none.
+/// </param>
 internal sealed record Swarm(DeterministicRandom Random, Incident[] Focus)
 {
     /// <summary>Five brokers keep their controller when two are lost. One broker is cheap to simulate.</summary>

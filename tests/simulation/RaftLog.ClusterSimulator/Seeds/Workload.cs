@@ -120,6 +120,8 @@ internal sealed class Workload(Func<SimulatedCluster> cluster, Swarm swarm, Ledg
     /// <summary>Writes transactions of one record in each of some partitions, and aborts some of them.</summary>
     private async Task TransferAsync(KafkaClient client, TransactionalProducer producer)
     {
+        // Some applications create a producer with a new transactional id for each job.
+        var newIdChance = _world.Pick([0, 0.3]);
         for (var written = 0; MayWrite; await client.Time.DelayAsync(_world.RandomTime(1, 500)))
         {
             var records = Enumerable
@@ -129,6 +131,8 @@ internal sealed class Workload(Func<SimulatedCluster> cluster, Swarm swarm, Ledg
                     _ => $"{client.Name}/{written++}"
                 );
             await producer.RunAsync(records, commits: _world.Random.Chance(0.8));
+            if (_world.Random.Chance(newIdChance))
+                producer = new(client, $"{client.Name}/{written}", usesProtocolV2: _world.Random.Chance(0.5), ledger);
         }
     }
 }

@@ -1,0 +1,61 @@
+using RaftLog.Admin.Models;
+using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Server.Mirroring;
+using RaftLog.Server.Mirroring.Controlling;
+
+namespace RaftLog.Server.Tests.Mirroring;
+
+public sealed class CheckpointsTests
+{
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public async Task A_checkpoint_waits_for_the_records_of_a_topic_that_is_not_created_here(
+        long sourceEnd,
+        bool isStored
+    )
+    {
+        var clusters = new EmptyStandby(sourceEnd);
+
+        await new Checkpoints("primary", clusters, clusters).RunAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal(isStored, clusters.HasPositions);
+    }
+
+    /// <summary>A standby without topics, whose source has one partition.</summary>
+    private sealed class EmptyStandby(long sourceEnd) : ICheckpointSource, ICheckpointTarget
+    {
+        public MetadataImage Image => MetadataImage.Empty;
+
+        public long NowMs => 1000;
+
+        public long? SchemasCopiedAtMs => NowMs;
+
+        internal bool HasPositions { get; private set; }
+
+        public Task<Dictionary<TopicPartition, long>> ReadStartsAsync(List<TopicImage> topics, CancellationToken ct) =>
+            Task.FromResult<Dictionary<TopicPartition, long>>([]);
+
+        public Task<GroupSurvey> ReadPositionsAsync(List<TopicImage> topics, CancellationToken ct) =>
+            Task.FromResult(new GroupSurvey([], [], [], []));
+
+        public Task<SourceEnds> ReadEndsAsync(CancellationToken ct) =>
+            Task.FromResult(new SourceEnds(new() { [new("results", 0)] = sourceEnd }, []));
+
+        public Task<MirrorReports> GatherAsync(CancellationToken ct) => Task.FromResult(new MirrorReports([], []));
+
+        public Task<List<MirrorProblem>> WritePositionsAsync(
+            GroupSurvey survey,
+            MirrorReports reports,
+            CancellationToken ct
+        )
+        {
+            HasPositions = true;
+            return Task.FromResult<List<MirrorProblem>>([]);
+        }
+
+        public Task TrimAsync(List<MirroredOffset> starts, CancellationToken ct) => Task.CompletedTask;
+    }
+}
