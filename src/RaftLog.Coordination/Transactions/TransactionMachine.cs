@@ -55,10 +55,12 @@ public sealed class TransactionMachine
     public MetadataImage Metadata { get; set; } = MetadataImage.Empty;
 
     /// <summary>
-    /// The branch of the coordinator's partition; empty for the first. The state of another branch may be out of date,
-    /// so its transactions are aborted, and its producers must get new ids (ADR 0044).
+    /// The branch of the coordinator's partition; null for the first. The state of another branch may be out of date,
+    /// so its undecided transactions are aborted, and its producers must get new ids (ADR 0044).
     /// </summary>
-    public Guid Branch { get; set; }
+    public Branch? Branch { get; set; }
+
+    private Guid BranchId => Branch?.Id ?? Guid.Empty;
 
     /// <summary>The number of transactional ids.</summary>
     public int Count => _entries.Count;
@@ -102,8 +104,7 @@ public sealed class TransactionMachine
         _timers.Set(ExpiryTimer, now.UptimeMs + Settings.ExpiryCheckMs);
         foreach (var (id, stored) in _open.ToList())
         {
-            // A commit marker without a new epoch could end a later transaction, whose records are lost here.
-            if (stored.CoordinatorBranch != Branch && stored is not { IsCompleting: true, BumpedEpoch: true })
+            if (stored.CoordinatorBranch != BranchId && !KeepsOutcome(stored))
                 Abort(id, stored, TransactionEndCause.Branched, now);
             else if (stored.IsCompleting)
                 RequestMarkerWrites(id, TransactionEndCause.Inherited);
@@ -118,13 +119,13 @@ public sealed class TransactionMachine
     /// Follows the coordinator's partition to a branch that starts during this term, as the branch of a rollback can.
     /// Transactions whose markers are already being written keep their outcome.
     /// </summary>
-    public TransactionDecision DecideBranch(Guid branch, in DecisionTime now)
+    public TransactionDecision DecideBranch(Branch branch, in DecisionTime now)
     {
         _decision.Begin();
         Branch = branch;
         foreach (var (id, stored) in _open.ToList())
         {
-            if (stored.CoordinatorBranch != Branch && !stored.IsCompleting)
+            if (stored.CoordinatorBranch != BranchId && !stored.IsCompleting)
                 Abort(id, stored, TransactionEndCause.Branched, now);
         }
 
@@ -191,6 +192,14 @@ public sealed class TransactionMachine
             ),
         ];
 
+    /// <summary>
+    /// True if a transaction of another branch is completed as it was decided. A commit marker without a new epoch
+    /// could end a later transaction whose records are lost here. A rollback loses none that a partition still has.
+    /// </summary>
+    private bool KeepsOutcome(StoredTransaction stored) =>
+        stored.IsCompleting
+        && (stored.BumpedEpoch || Branch?.SharedEndWith(stored.CoordinatorBranch) is null or long.MaxValue);
+
     private void Process(IRequestHandle handle, TransactionRequest request, in DecisionTime now)
     {
         var id = request.TransactionalId;
@@ -201,11 +210,11 @@ public sealed class TransactionMachine
         )
             Abort(id, ongoing, TransactionEndCause.Branched, now);
 
-        var before = Find(id) is { } found && (found.IsOpen || found.CoordinatorBranch == Branch) ? found : null;
+        var before = Find(id) is { } found && (found.IsOpen || found.CoordinatorBranch == BranchId) ? found : null;
         var step = StepOf(before, request, now.UnixMs);
         if (step.Next is { } next)
         {
-            Write(id, next.Status == TransactionStatus.Empty ? next with { CoordinatorBranch = Branch } : next, now);
+            Write(id, next.Status == TransactionStatus.Empty ? next with { CoordinatorBranch = BranchId } : next, now);
             if (next.Status == TransactionStatus.Ongoing && before?.Status != TransactionStatus.Ongoing)
                 SetTimeout(id, next, now);
         }

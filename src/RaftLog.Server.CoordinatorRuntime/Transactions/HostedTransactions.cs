@@ -45,9 +45,9 @@ internal sealed class HostedTransactions(
             return;
         var now = services.Now;
         if (shard.State != ShardState.Active)
-            Machine.Branch = branch.Id;
-        else if (Machine.Branch != branch.Id)
-            Apply(Machine.DecideBranch(branch.Id, now), now);
+            Machine.Branch = branch;
+        else if (Machine.Branch?.Id != branch.Id)
+            Apply(Machine.DecideBranch(branch, now), now);
     }
 
     internal override void BeginLeading(in DecisionTime now) => Apply(Machine.BeginLeading(shard.Term, now), now);

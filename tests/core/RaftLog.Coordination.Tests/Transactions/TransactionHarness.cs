@@ -1,3 +1,4 @@
+using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -29,7 +30,7 @@ internal sealed class TransactionHarness
     internal StoredTransaction Stored => Assert.IsType<StoredTransaction>(Machine.Find(Id));
 
     /// <summary>Replaces the state machine with one loaded from the log, and checks that their states match.</summary>
-    internal void Load(int term, Guid branch = default)
+    internal void Load(int term, Branch? branch = null)
     {
         var before = Machine;
         Machine = new TransactionMachine { Branch = branch };

@@ -51,7 +51,7 @@ public sealed class TransactionMachineTests
 
         var elected = new TransactionHarness();
         elected.Log.AddRange(_bench.Log.SkipLast(lostRecords));
-        elected.Load(term: 2, branch: Guid.AllBitsSet);
+        elected.Load(term: 2, BranchAt(elected.Log.Count));
         while (elected.Orders.Count > 0)
             Assert.Equal(ControlRecordType.Abort, elected.WriteMarkers().Marker.Type);
 
@@ -59,6 +59,18 @@ public sealed class TransactionMachineTests
         var next = elected.Ask(new InitProducer(Id, producer, TimeoutMs) { SpareProducerId = 7 }).Given;
         Assert.Equal(ErrorCode.None, elected.End(elected.Join(next).Given, commits: true, isV2: false).Error);
         Assert.Equal(7, next.Id);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_acknowledged_commit_is_completed_after_a_rollback(bool isV2)
+    {
+        Assert.Equal(ErrorCode.None, _bench.End(_bench.Begin(), commits: true, isV2).Error);
+
+        _bench.Load(term: 2, BranchAt(long.MaxValue));
+
+        Assert.Equal(ControlRecordType.Commit, _bench.WriteMarkers().Marker.Type);
     }
 
     [Theory]
@@ -370,4 +382,7 @@ public sealed class TransactionMachineTests
             }
         }
     }
+
+    private static Branch BranchAt(long sharedEnd) =>
+        Branch.First(new Guid(1, 0, 0, new byte[8])).Fork(Guid.AllBitsSet, sharedEnd);
 }

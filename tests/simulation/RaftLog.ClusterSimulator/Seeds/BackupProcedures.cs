@@ -45,11 +45,10 @@ internal sealed class BackupProcedures(Deployment deployment)
     internal async Task BackUpOfflineAsync()
     {
         var (machines, copied) = (Site.Cluster.Machines, new TaskCompletionSource());
-        var begunAt = _world.Now;
         var restarts = Task.WhenAll(machines.Select(machine => Site.Supervisor.HoldAsync(machine, () => copied.Task)));
         await Task.WhenAll(machines.Select(static machine => machine.StopAsync()));
         _world.Count("offline backup");
-        _offlineBackups.Add((begunAt, [.. machines.Select(static machine => machine.Disk.Copy())]));
+        _offlineBackups.Add((_world.Now, [.. machines.Select(static machine => machine.Disk.Copy())]));
         copied.SetResult();
         await restarts;
     }
