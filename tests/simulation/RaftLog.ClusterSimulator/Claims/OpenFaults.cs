@@ -21,4 +21,10 @@ internal static class OpenFaults
     /// After an election or a restore, a removed member commits its old position, and the group skips records.
     /// </summary>
     internal const string RemovedMemberCommitsOldOffset = "removed-member-commits-old-offset";
+
+    /// <summary>
+    /// A replaced broker waits for its old session to expire. A controller that is elected again renews that session,
+    /// so the start fails as if the old broker were running.
+    /// </summary>
+    internal const string ReelectionFailsReplacement = "reelection-fails-replacement";
 }
