@@ -62,6 +62,7 @@ internal sealed class LostMajority(Deployment deployment)
         await _world.DelayAsync(_world.RandomTime(2000, 8000));
         _recoverMetadataAt = _world.Now + (Remaining.Count() > _lost.Count ? ControllerWaitMax : TimeSpan.Zero);
         await _site.Health.AwaitAsync(TakeNextStepAsync);
+        ReadLogs();
         var elected = _ledger.Losses.EndRecovery().ConvertAll(static loss => loss.Partition.Topic);
         _isHealthy.SetResult();
         if (elected.Intersect([Topics.Results, Topics.DeadLetters, TopicNames.TransactionState]).Any())
@@ -92,6 +93,17 @@ internal sealed class LostMajority(Deployment deployment)
         _ledger.Losses.BeginRecovery();
         foreach (var (partition, lostFrom) in await _site.Admin.TryElectUncleanlyAsync() ?? [])
             _ledger.Losses.Report(partition, lostFrom);
+        ReadLogs();
+    }
+
+    /// <summary>Adds the elections that no response has reported.</summary>
+    private void ReadLogs()
+    {
+        while (_site.Elections.Unread.TryDequeue(out var logged))
+        {
+            if (!_ledger.Losses.Of(logged.Partition).Any(loss => loss.SettledAt > _world.Now))
+                _ledger.Losses.Report(logged.Partition, logged.LostFrom);
+        }
     }
 
     private void ReplaceLostBrokers(bool mayKeepDisks)

@@ -22,6 +22,7 @@ internal sealed class Site
         Seeds = [.. Enumerable.Range(1, swarm.Brokers)];
         Cluster = new SimulatedCluster(world, swarm.Brokers, Configure)
         {
+            Log = Elections,
             OpenStore = process => new StoreLink(bucket, process, () => NextStoreLatency(process)),
             TuneTiering = static options => options with { ObjectBytes = 32 << 10, BlockBytes = 8 << 10 },
             OpenSourceNetwork = source is null ? null : process => new SourceNetwork(source.Cluster, process),
@@ -41,6 +42,8 @@ internal sealed class Site
     internal AdminClient Admin { get; }
 
     internal HealthCheck Health { get; }
+
+    internal ElectionLog Elections { get; } = new();
 
     /// <summary>The value of <c>cluster.seeds</c> at the next start.</summary>
     internal SortedSet<int> Seeds { get; }
