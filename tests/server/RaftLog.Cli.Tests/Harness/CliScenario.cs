@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using RaftLog.Primitives;
+using RaftLog.Server;
 
 namespace RaftLog.Cli.Tests;
 
@@ -63,18 +64,21 @@ internal sealed partial class CliScenario(LiveCluster live)
         );
         await SettleAsync();
 
-        // A broker without a replica shows a partition as offline until the metadata has its first leader.
-        await Waiting.UntilAsync(
-            () =>
-                Task.FromResult(
-                    live.Cluster.Brokers.All(broker =>
-                        broker
-                            .Server?.Member.Metadata.Image.TopicsByName[topic]
-                            .Partitions.All(static each => !each.Leader.IsNone) != false
+        // A broker shows a partition as offline until its replica or the metadata knows the first leader.
+        foreach (var server in live.Cluster.Brokers.Select(static broker => broker.Server).OfType<BrokerServer>())
+        {
+            await Waiting.UntilAsync(() =>
+                server
+                    .Member.Metadata.Image.TopicsByName[topic]
+                    .Partitions.All(each =>
+                        !each.Leader.IsNone
+                        || (
+                            server.Node.Host.TryGet(new TopicPartition(topic, each.Index), out var own)
+                            && !own.Status.Leader.IsNone
+                        )
                     )
-                ),
-            RunningCommand.WaitTimeout
-        );
+            );
+        }
     }
 
     /// <summary>Waits until metadata has propagated to all running brokers.</summary>
