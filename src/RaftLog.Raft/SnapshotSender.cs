@@ -11,7 +11,7 @@ internal sealed class SnapshotSender(ReplicaState state, LeaderClock clock)
 
     public void TickBegins() => _budgetBytes = state.Options.SnapshotBytesPerTick;
 
-    /// <summary>Allows a chunk to be resent if no response arrived within an election timeout.</summary>
+    /// <summary>Allows a chunk to be resent if the follower made no progress within an election timeout.</summary>
     public void ExpireLostChunk(Progress peer)
     {
         if (peer.SnapshotSentAt is { } sentAt && state.Now - sentAt >= state.Options.ElectionTimeoutTicks)
@@ -65,8 +65,11 @@ internal sealed class SnapshotSender(ReplicaState state, LeaderClock clock)
         if (message.SnapshotOffset < 0 || message.SnapshotOffset > peer.Snapshot.Length)
             return;
 
+        // Without progress, the next chunk waits for the timeout. A failing disk would get it in a tight loop.
+        if (message.SnapshotOffset > peer.SnapshotOffset)
+            peer.SnapshotSentAt = null;
+
         // Continue from the follower's position, which may jump ahead after a resume or return to 0 after a restart.
         peer.SnapshotOffset = message.SnapshotOffset;
-        peer.SnapshotSentAt = null;
     }
 }

@@ -63,6 +63,20 @@ public class SnapshotTests
     }
 
     [Fact]
+    public void A_failed_snapshot_is_not_sent_again_at_once()
+    {
+        var cluster = Lagging(chunkBytes: 4);
+        cluster[3].AutoInstall = false;
+        cluster.Tick(4);
+        var sent = cluster.Sent[RaftMessageKind.InstallSnapshot];
+
+        cluster[3].FailInstall();
+        cluster.Tick(1);
+
+        Assert.Equal(sent, cluster.Sent[RaftMessageKind.InstallSnapshot]);
+    }
+
+    [Fact]
     public void Sending_is_throttled_by_bytes_per_tick()
     {
         var cluster = Lagging(chunkBytes: 2, bytesPerTick: 2);
