@@ -83,6 +83,9 @@ public sealed class BrokerDependencies
     /// </summary>
     public Func<string, IDisk>? OpenDisk { get; init; }
 
+    /// <summary>True to give the disk of <see cref="OpenDisk"/> the reserve and the limits of a real volume.</summary>
+    internal bool IsDiskAVolume { get; init; }
+
     /// <summary>Replaces the store that <c>tiering.url</c> names. Null opens that store.</summary>
     internal IObjectStore? ObjectStore { get; init; }
 
@@ -103,6 +106,7 @@ public sealed class BrokerDependencies
             TuneReplication,
             PoisonsPayloads,
             OpenDisk,
+            IsDiskAVolume: OpenDisk is null || IsDiskAVolume,
             ObjectStore,
             TuneTiering
         );

@@ -105,8 +105,8 @@ internal sealed class BrokerStorage : IDisposable
             var checkpoint = RecoveryCheckpoint.Load(disk);
 
             // A host-supplied disk may be in memory, where a reserve and a WAL would only waste memory.
-            var isOwnDisk = !options.Node.IsInMemory && dependencies.OpenDisk is null;
-            var budget = isOwnDisk ? DiskBudget.Of(disk, options.Storage.MinFreeDisk) : DiskBudget.None;
+            var isVolume = !options.Node.IsInMemory && dependencies.IsDiskAVolume;
+            var budget = isVolume ? DiskBudget.Of(disk, options.Storage.MinFreeDisk) : DiskBudget.None;
             var wal = new WriteAheadLog(
                 directory,
                 journal,

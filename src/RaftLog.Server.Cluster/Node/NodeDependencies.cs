@@ -21,6 +21,7 @@ internal sealed record NodeDependencies(
     Func<ReplicationOptions, ReplicationOptions> TuneReplication,
     bool PoisonsPayloads,
     Func<string, IDisk>? OpenDisk,
+    bool IsDiskAVolume,
     IObjectStore? ObjectStore,
     Func<RemoteStorageOptions, RemoteStorageOptions> TuneTiering
 );

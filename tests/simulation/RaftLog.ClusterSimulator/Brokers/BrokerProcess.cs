@@ -37,6 +37,7 @@ internal sealed class BrokerProcess
             ObjectStore = machine.OwnStore ?? cluster.OpenStore?.Invoke(Time),
             TuneTiering = cluster.TuneTiering,
             OpenDisk = _ => disk,
+            IsDiskAVolume = disk.CapacityBytes is not null,
             StartDiskThreads = () => new SimulatedDiskThreads(Time, machine.NextDiskLatency),
             OpenPeerNetwork = self => OpenNetwork(self, machine.IsImpostor),
             OpenEndpoints = (metrics, health, loggers) =>
