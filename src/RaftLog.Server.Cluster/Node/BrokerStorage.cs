@@ -227,9 +227,12 @@ internal sealed class BrokerStorage : IDisposable
     {
         Directory.EndPurge();
         Threads.Drain();
-        _checkpoint.Write(logs.Select(l => (l.Key, l.Value)), clean: isDurable);
-        if (isDurable)
-            Directory.MarkCleanStop();
+        Directory.Reserve.RunWithReserve(() =>
+        {
+            _checkpoint.Write(logs.Select(l => (l.Key, l.Value)), clean: isDurable);
+            if (isDurable)
+                Directory.MarkCleanStop();
+        });
     }
 
     private static Dictionary<RaftGroupId, LogCheckpoint> ReadCheckpoints(
