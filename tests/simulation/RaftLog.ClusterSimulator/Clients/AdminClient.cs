@@ -77,6 +77,28 @@ internal sealed partial class AdminClient(KafkaClient client)
         return client.CallAsync<OffsetCommitResponse>(Coordinator.OfGroup(group), request, 8);
     }
 
+    /// <summary>Commits one offset for a group without members.</summary>
+    internal Task<OffsetCommitResponse> CommitAsync(
+        string group,
+        TopicPartition partition,
+        long offset,
+        string metadata = ""
+    )
+    {
+        OffsetCommitRequest.Partition row = new()
+        {
+            PartitionIndex = partition.Partition,
+            CommittedOffset = offset,
+            CommittedMetadata = metadata,
+        };
+        var request = new OffsetCommitRequest
+        {
+            GroupId = group,
+            Topics = [new() { Name = partition.Topic, Partitions = [row] }],
+        };
+        return client.CallAsync<OffsetCommitResponse>(Coordinator.OfGroup(group), request, 8);
+    }
+
     internal Task<AlterShareGroupOffsetsResponse> SeekQueueToStartAsync(string group, string topic, int partitions)
     {
         var offsets = Enumerable

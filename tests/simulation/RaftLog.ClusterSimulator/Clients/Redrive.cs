@@ -63,17 +63,6 @@ internal sealed class Redrive(KafkaClient client, string group, IdempotentProduc
         finished.Add(letters[0].Offset, letters[^1].Offset + 1);
         finished.AddSent(new(last.Partition.Topic, last.Partition.Partition, last.Offset, ChecksumOf(last)));
         var (offset, metadata) = finished.ToCommit();
-        OffsetCommitRequest.Partition row = new()
-        {
-            PartitionIndex = partition.Partition,
-            CommittedOffset = offset,
-            CommittedMetadata = metadata,
-        };
-        var request = new OffsetCommitRequest
-        {
-            GroupId = group,
-            Topics = [new() { Name = partition.Topic, Partitions = [row] }],
-        };
-        await client.CallAsync<OffsetCommitResponse>(Coordinator.OfGroup(group), request, 8);
+        await new AdminClient(client).CommitAsync(group, partition, offset, metadata);
     }
 }

@@ -1,4 +1,5 @@
 using RaftLog.Admin.Models;
+using RaftLog.ClusterSimulator.Claims;
 using RaftLog.ClusterSimulator.Clients;
 using RaftLog.ClusterSimulator.Runtime;
 
@@ -12,6 +13,7 @@ internal sealed class Failover(Deployment deployment, Operator routine)
     private readonly World _world = deployment.World;
     private readonly Site _standby = new(deployment.World, deployment.Swarm, new(), source: deployment.Site);
     private TimeSpan _checkpointAt;
+    private bool _mustCheckOffsets;
 
     private AdminApiClient Api => _standby.Admin.Api;
 
@@ -35,6 +37,8 @@ internal sealed class Failover(Deployment deployment, Operator routine)
         await _standby.RepeatAsync("the promotion", async () =>
             await Api.GetAsync<MirrorList>("mirrors") is { Items: [{ State: MirrorCondition.Promoted }] }
         );
+        if (_mustCheckOffsets)
+            await RaiseOffsetsAsync();
     }
 
     /// <summary>A planned switch loses nothing.</summary>
@@ -62,14 +66,36 @@ internal sealed class Failover(Deployment deployment, Operator routine)
 
         deployment.ReplaceSite(_standby);
         await TryReadCheckpointAsync();
-        await ApplyAsync("promote", new MirrorPromotion(Force: true));
+        var receipt = await ApplyAsync("promote", new MirrorPromotion(Force: true));
+
+        // The response to a repeated promotion has no problems, not even the unreachable source.
+        _mustCheckOffsets =
+            receipt.Problems is [] || receipt.Problems.Any(static each => each.Code == "offsetsNotRaised");
         _standby.Health.WasPromotedByForce = true;
     }
 
-    private Task ApplyAsync(string verb, object request) =>
+    private Task<MirrorReceipt> ApplyAsync(string verb, object request) =>
         _standby.RepeatAsync($"mirror {verb}", async () =>
-            await Api.PostAsync<MirrorReceipt>($"{Route}/{verb}", request) is { IsApplied: true }
+            await Api.PostAsync<MirrorReceipt>($"{Route}/{verb}", request) is { IsApplied: true } receipt
+                ? receipt
+                : null
         );
+
+    /// <summary>Follows the promotion's advice, and moves each group to the log start if it is below.</summary>
+    private async Task RaiseOffsetsAsync()
+    {
+        var admin = _standby.Admin;
+        foreach (var partition in deployment.Swarm.PartitionsOf(Topics.Events))
+        {
+            var start = new PartitionReader(admin.Client, partition, PartitionReader.Earliest);
+            await start.ReadAsync(HealthCheck.RecoveryTimeMax, end: 0);
+            foreach (var group in deployment.Workload.Readers.Except([Application.Queue]))
+            {
+                if ((await admin.FetchOffsetAsync($"{group}", partition)).CommittedOffset < start.Position)
+                    await admin.CommitAsync($"{group}", partition, start.Position);
+            }
+        }
+    }
 
     private async Task<bool> TryReadCheckpointAsync()
     {
