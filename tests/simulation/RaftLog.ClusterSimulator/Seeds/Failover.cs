@@ -13,7 +13,7 @@ internal sealed class Failover(Deployment deployment, Operator routine)
     private readonly World _world = deployment.World;
     private readonly Site _standby = new(deployment.World, deployment.Swarm, new(), source: deployment.Site);
     private TimeSpan _checkpointAt;
-    private bool _mustCheckOffsets;
+    private List<string>? _forcedProblems;
 
     private AdminApiClient Api => _standby.Admin.Api;
 
@@ -37,8 +37,15 @@ internal sealed class Failover(Deployment deployment, Operator routine)
         await _standby.RepeatAsync("the promotion", async () =>
             await Api.GetAsync<MirrorList>("mirrors") is { Items: [{ State: MirrorCondition.Promoted }] }
         );
-        if (_mustCheckOffsets)
+
+        // The response to a repeated promotion has no problems, not even the unreachable source.
+        if (_forcedProblems is [] || _forcedProblems?.Contains("offsetsNotRaised") == true)
             await RaiseOffsetsAsync();
+        else if (_forcedProblems?.Contains("noLeader") == true && await RaiseOffsetsAsync() > 0)
+            _world.Fail(
+                new Violation("GroupsReceiveEveryRecord", "a group's offset is below the log start"),
+                OpenFaults.LeaderlessPromotionKeepsLowOffset
+            );
     }
 
     /// <summary>A planned switch loses nothing.</summary>
@@ -67,10 +74,7 @@ internal sealed class Failover(Deployment deployment, Operator routine)
         deployment.ReplaceSite(_standby);
         await TryReadCheckpointAsync();
         var receipt = await ApplyAsync("promote", new MirrorPromotion(Force: true));
-
-        // The response to a repeated promotion has no problems, not even the unreachable source.
-        _mustCheckOffsets =
-            receipt.Problems is [] || receipt.Problems.Any(static each => each.Code == "offsetsNotRaised");
+        _forcedProblems = [.. receipt.Problems.Select(static each => each.Code)];
         _standby.Health.WasPromotedByForce = true;
     }
 
@@ -82,19 +86,24 @@ internal sealed class Failover(Deployment deployment, Operator routine)
         );
 
     /// <summary>Follows the promotion's advice, and moves each group to the log start if it is below.</summary>
-    private async Task RaiseOffsetsAsync()
+    /// <returns>The number of offsets that were moved.</returns>
+    private async Task<int> RaiseOffsetsAsync()
     {
-        var admin = _standby.Admin;
+        var (admin, moved) = (_standby.Admin, 0);
         foreach (var partition in deployment.Swarm.PartitionsOf(Topics.Events))
         {
             var start = new PartitionReader(admin.Client, partition, PartitionReader.Earliest);
             await start.ReadAsync(HealthCheck.RecoveryTimeMax, end: 0);
             foreach (var group in deployment.Workload.Readers.Except([Application.Queue]))
             {
-                if ((await admin.FetchOffsetAsync($"{group}", partition)).CommittedOffset < start.Position)
-                    await admin.CommitAsync($"{group}", partition, start.Position);
+                if ((await admin.FetchOffsetAsync($"{group}", partition)).CommittedOffset >= start.Position)
+                    continue;
+                await admin.CommitAsync($"{group}", partition, start.Position);
+                moved++;
             }
         }
+
+        return moved;
     }
 
     private async Task<bool> TryReadCheckpointAsync()
