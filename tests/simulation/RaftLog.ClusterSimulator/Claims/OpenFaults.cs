@@ -32,4 +32,10 @@ internal static class OpenFaults
     /// A forced promotion while partitions have no leader leaves offsets below the log start without a warning.
     /// </summary>
     internal const string LeaderlessPromotionKeepsLowOffset = "leaderless-promotion-keeps-low-offset";
+
+    /// <summary>
+    /// An unclean election takes a deposed leader's uncommitted tail for shared history. It reports too little loss,
+    /// and groups skip that tail.
+    /// </summary>
+    internal const string ElectionTrustsUncommittedTail = "election-trusts-uncommitted-tail";
 }

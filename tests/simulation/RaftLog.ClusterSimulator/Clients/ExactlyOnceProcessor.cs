@@ -17,6 +17,9 @@ internal sealed class ExactlyOnceProcessor(GroupMember member, TransactionalProd
         if (records.Count == 0)
             return true;
 
+        // The work precedes the transaction, so the coordinator often has none open.
+        await Client.Time.DelayAsync(Client.World.RandomTime(1, 600));
+
         // The broker does not check an offset commit that has no member id, so a zombie must not send one.
         if (Member.HasNoIdentity)
             return false;

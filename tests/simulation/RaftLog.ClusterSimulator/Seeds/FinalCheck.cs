@@ -93,6 +93,7 @@ internal sealed class FinalCheck(Deployment deployment)
         var openFault =
             isBlocked && _ledger.Losses.WasElected(TopicNames.TransactionState)
                 ? OpenFaults.CoordinatorElectionBlocksGroup
+            : records.TrueForAll(_ledger.Losses.IsInUncommittedTail) ? OpenFaults.ElectionTrustsUncommittedTail
             : records.TrueForAll(record =>
                 _ledger.Losses.Affected(record.Partition)
                 && _ledger.Groups.WasSkippedByRemovedMember($"{group}", record)

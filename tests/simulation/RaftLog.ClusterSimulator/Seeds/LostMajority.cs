@@ -33,7 +33,7 @@ internal sealed class LostMajority(Deployment deployment)
     internal async Task RunAsync(TopicPartition partition)
     {
         var replicas = _world.Shuffled((await _site.Admin.ReplicasOfAsync(partition)).Select(id => _cluster[id]));
-        var lag = _world.RandomTime(0, _world.Pick([1, 3000, 3000]));
+        var lag = _world.RandomTime(0, _world.Pick([1, 3000, 6000, 6000]));
         _world.Count(
             "procedure LostMajority",
             $"{partition} keeps broker {replicas[0].Id}, {lag.TotalSeconds:F3} s behind"
@@ -42,7 +42,21 @@ internal sealed class LostMajority(Deployment deployment)
         // Some applications wait for the same outage, in the middle of their transactions.
         foreach (var program in _workload.Programs.Where(_ => _world.Random.Chance(0.4)))
             _world.After(_world.RandomTime(0, lag.TotalMilliseconds), () => program.Client.Unblocked = _isHealthy.Task);
-        _cluster.Network.Isolate(replicas[0].Id, lag);
+
+        foreach (
+            var led in replicas[0].IsReady
+                ? replicas[0].Server.Node.Host.Partitions.Where(static each => each.Status.IsLeader)
+                : []
+        )
+            _ledger.Losses.DeposedLeaders.Add((led.Name, led.Status.HighWatermark.Value, _world.Now));
+
+        // Clients still reach that broker, so they learn of its successors and keep writing.
+        foreach (var other in _cluster.Machines)
+        {
+            _cluster.Network.Stall(other.Id, replicas[0].Id, lag);
+            _cluster.Network.Stall(replicas[0].Id, other.Id, lag);
+        }
+
         await _world.DelayAsync(lag);
         _lost = replicas[1..];
         foreach (var machine in _lost)

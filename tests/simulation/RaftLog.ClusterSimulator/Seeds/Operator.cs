@@ -122,6 +122,7 @@ internal sealed class Operator(Deployment deployment, BackupProcedures backups)
                 Topics.Results,
                 TopicNames.ConsumerOffsets,
                 TopicNames.TransactionState,
+                TopicNames.TransactionState,
                 TopicNames.Schemas
             )
         );
