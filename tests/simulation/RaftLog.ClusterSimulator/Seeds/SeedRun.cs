@@ -1,3 +1,4 @@
+using RaftLog.ClusterSimulator.Claims;
 using RaftLog.ClusterSimulator.Runtime;
 using RaftLog.Coordination.Metadata;
 
@@ -31,7 +32,15 @@ internal static class SeedRun
         var end = world.Now + TimeSpan.FromSeconds(deployment.Swarm.Incidents.Count == 0 ? 30 : 5);
         await Task.WhenAll(new Faults(deployment).RunAsync(end), routine.RunAsync(end, mayChangeLayout: true));
         world.Note("== the faults have ended");
-        await deployment.Site.Health.AwaitAsync();
+
+        // An open transaction also holds back its partition's uploads.
+        await deployment.Site.Health.AwaitAsync(openFaultOf: problem =>
+            deployment.Ledger.Losses.WasElected(TopicNames.TransactionState)
+            && problem.Message.Contains(TopicNames.ConsumerOffsets, StringComparison.Ordinal)
+            && problem.Message.EndsWith("Uploads are overdue.", StringComparison.Ordinal)
+                ? OpenFaults.CoordinatorElectionBlocksGroup
+                : null
+        );
         await new FinalCheck(deployment).RunAsync();
     }
 }
