@@ -89,7 +89,7 @@ public static class FormatLevels
             MetadataRecordType.Backup => TieringLevel,
             MetadataRecordType.ExtendLineage or MetadataRecordType.BackupRevision => HistoryLevel,
             >= MetadataRecordType.SetMirror and <= MetadataRecordType.SetTopicMirror => MirrorLevel,
-            MetadataRecordType.Branches or MetadataRecordType.Rollback => BranchLevel,
+            MetadataRecordType.Branches or MetadataRecordType.Recovery => BranchLevel,
             MetadataRecordType.RestartLease => RestartLeaseLevel,
             MetadataRecordType.ReplacedDirectory => ReplacedDirectoriesLevel,
             _ => throw new ArgumentOutOfRangeException(nameof(type), type, "The record type has no format level."),

@@ -119,8 +119,8 @@ public sealed record MetadataImage
     /// <summary>The cluster's identity in its object store; null until a controller has had an object store.</summary>
     public BackupImage? Backup { get; internal init; }
 
-    /// <summary>Changes whenever the cluster starts from an offline backup; empty if it never has.</summary>
-    public Guid RollbackId { get; internal init; }
+    /// <summary>Changes with each rollback and metadata recovery; empty before the first.</summary>
+    public Guid RecoveryId { get; internal init; }
 
     /// <summary>The mirrors, by the name of their source.</summary>
     public ImmutableSortedDictionary<string, MirrorImage> Mirrors { get; internal init; } =

@@ -48,7 +48,7 @@ internal static class MetadataReplay
             RemoveMirrorRecord r => image with { Mirrors = image.Mirrors.Remove(r.Source) },
             SetTopicMirrorRecord r => SetTopicMirror(image, r),
             BranchesRecord r => PartitionReplay.Apply(image, r),
-            RollbackRecord r => image with { RollbackId = r.Id },
+            RecoveryRecord r => image with { RecoveryId = r.Id },
             RestartLeaseRecord r => image with { RestartLeaseHolder = r.Holder },
             ReplacedDirectoryRecord r => image with
             {

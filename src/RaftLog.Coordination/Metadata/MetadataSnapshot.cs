@@ -76,8 +76,8 @@ internal static class MetadataSnapshot
 
         if (image.Backup is { } backup)
             records.Add(new BackupRecord(backup));
-        if (image.RollbackId != Guid.Empty)
-            records.Add(new RollbackRecord(image.RollbackId));
+        if (image.RecoveryId != Guid.Empty)
+            records.Add(new RecoveryRecord(image.RecoveryId));
         if (image.NextProducerId > 0)
             records.Add(new AllocateProducerIdsRecord(NodeId.None, image.NextProducerId));
         return records;

@@ -1,6 +1,4 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
-using RaftLog.Coordination.Metadata.Decisions;
 
 namespace RaftLog.Coordination.Schemas;
 
@@ -49,11 +47,9 @@ public static class SchemaDecisions
     public static string? HistoryOf(MetadataImage metadata)
     {
         var branch = metadata.TopicsByName.GetValueOrDefault(TopicNames.Schemas)?.Branches.GetValueOrDefault(0);
-        var wasRecovered =
-            metadata.FormatLevel >= ClusterFeatures.BranchLevel && ClusterDecisions.HasLostMetadata(metadata);
-        return branch is null && metadata.RollbackId == Guid.Empty && !wasRecovered
+        return branch is null && metadata.RecoveryId == Guid.Empty
             ? metadata.Backup?.RestoredFrom
-            : $"{metadata.Backup?.RestoredFrom}/{metadata.RollbackId:N}/{branch?.Id:N}";
+            : $"{metadata.Backup?.RestoredFrom}/{metadata.RecoveryId:N}/{branch?.Id:N}";
     }
 
     /// <summary>Returns the new version and the image with it, or null if the check must be repeated.</summary>

@@ -140,7 +140,7 @@ internal static class MetadataRecovery
         MetadataRecordCodec.Write(
             output,
             [
-                ClusterDecisions.SkipProducerIds(image, now.ToUnixTimeMilliseconds()),
+                .. ClusterDecisions.RecordRecovery(image, random.NewGuid(), now.ToUnixTimeMilliseconds()),
                 .. image.Features.Select(feature => new FeatureLevelRecord(
                     feature.Key,
                     feature.Value,

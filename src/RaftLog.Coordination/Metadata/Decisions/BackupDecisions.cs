@@ -18,14 +18,14 @@ public static class BackupDecisions
     /// </summary>
     public static Decision<bool> RecordRollback(MetadataImage image, Guid id, long nowMs)
     {
-        var skip = ClusterDecisions.SkipProducerIds(image, nowMs);
+        var recovery = ClusterDecisions.RecordRecovery(image, id, nowMs);
         if (image.FormatLevel < ClusterFeatures.BranchLevel)
-            return new([skip], false);
+            return new(recovery, false);
         var branches =
             from topic in image.TopicsByName.Values
             from partition in topic.Partitions
             select (topic.GroupOf(partition.Index), topic.BranchOf(partition.Index).Fork(id, sharedEnd: long.MaxValue));
-        return new([skip, new RollbackRecord(id), new BranchesRecord([.. branches])], true);
+        return new([.. recovery, new BranchesRecord([.. branches])], true);
     }
 
     /// <summary>

@@ -18,21 +18,21 @@ public static class ClusterDecisions
     /// <summary>Below the ids that follow a metadata recovery, which start at the time in microseconds.</summary>
     private const long FirstProducerIdMax = 1_000_000_000_000_000;
 
-    /// <summary>A time in 2020, in microseconds. No cluster counts its ids that far.</summary>
-    private const long RecoveredProducerIdMin = 1_600_000_000_000_000;
-
     /// <summary>The minimum number of producer ids to skip, in case the clock is wrong: a million blocks.</summary>
     private const long ProducerIdStep = 1_000_000L * ProducerIdBlockSize;
 
     /// <summary>
-    /// Skips the producer ids that lost metadata may have allocated. They restart at the current time in microseconds,
-    /// so that two recoveries from the same backup do not share ids either.
+    /// Notes that the metadata has lost its latest entries, in a rollback or a metadata recovery. Producer ids restart
+    /// at the current time in microseconds, so that two recoveries from the same copy do not share ids either.
     /// </summary>
-    public static AllocateProducerIdsRecord SkipProducerIds(MetadataImage image, long nowMs) =>
-        new(NodeId.None, Math.Max(image.NextProducerId + ProducerIdStep, nowMs * 1000));
-
-    /// <summary>True after <see cref="SkipProducerIds"/>. The metadata may then lack topics too.</summary>
-    internal static bool HasLostMetadata(MetadataImage image) => image.NextProducerId >= RecoveredProducerIdMin;
+    public static ImmutableArray<MetadataRecord> RecordRecovery(MetadataImage image, Guid id, long nowMs)
+    {
+        var skip = new AllocateProducerIdsRecord(
+            NodeId.None,
+            Math.Max(image.NextProducerId + ProducerIdStep, nowMs * 1000)
+        );
+        return image.FormatLevel < ClusterFeatures.BranchLevel ? [skip] : [skip, new RecoveryRecord(id)];
+    }
 
     /// <summary>Returns the bootstrap records of a new cluster; none if it is already bootstrapped.</summary>
     internal static Decision<MetadataResult> Form(

@@ -10,9 +10,9 @@ public sealed record BranchesRecord(ImmutableArray<(RaftGroupId Group, Branch Br
     public override MetadataRecordType Type => MetadataRecordType.Branches;
 }
 
-/// <summary>Sets <see cref="MetadataImage.RollbackId"/>. Needs format level 9.</summary>
-public sealed record RollbackRecord(Guid Id) : MetadataRecord
+/// <summary>Sets <see cref="MetadataImage.RecoveryId"/>. Needs format level 9.</summary>
+public sealed record RecoveryRecord(Guid Id) : MetadataRecord
 {
     /// <inheritdoc/>
-    public override MetadataRecordType Type => MetadataRecordType.Rollback;
+    public override MetadataRecordType Type => MetadataRecordType.Recovery;
 }

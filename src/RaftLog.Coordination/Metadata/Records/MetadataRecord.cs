@@ -101,8 +101,8 @@ public enum MetadataRecordType
     /// <summary><see cref="BranchesRecord"/></summary>
     Branches = 72,
 
-    /// <summary><see cref="RollbackRecord"/></summary>
-    Rollback = 73,
+    /// <summary><see cref="RecoveryRecord"/></summary>
+    Recovery = 73,
 
     /// <summary><see cref="RestartLeaseRecord"/></summary>
     RestartLease = 80,

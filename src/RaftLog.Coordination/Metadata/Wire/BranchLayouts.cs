@@ -61,7 +61,7 @@ internal sealed partial class BranchesLayout
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 73)]
-internal sealed partial class RollbackLayout
+internal sealed partial class RecoveryLayout
 {
     public partial Guid Id { get; set; }
 }

@@ -38,14 +38,27 @@ public sealed class BranchTests
         Assert.All([First, elected, later], each => Assert.Equal(10, restored.Resolve(each.Id, 50)));
     }
 
+    [Theory]
+    [InlineData(12, 3, 12)]
+    [InlineData(20, 3, 15)]
+    [InlineData(12, 4, 10)]
+    [InlineData(12, -1, 10)]
+    public void Only_its_leader_epoch_keeps_a_position_in_an_uncommitted_tail(
+        long position,
+        int epoch,
+        long expected
+    ) => Assert.Equal(expected, (First.Fork(Id(1), 10) with { Tail = (3, 15) }).Resolve(First.Id, position, epoch));
+
     [Fact]
-    public void A_metadata_recovery_starts_a_new_history_of_schema_ids()
+    public void Each_metadata_recovery_starts_a_new_history_of_schema_ids()
     {
         var image = MetadataImage.Empty with { FormatLevel = ClusterFeatures.BranchLevel };
-        var recovered = MetadataReplay.Apply(image, ClusterDecisions.SkipProducerIds(image, NowMs));
+        var recovered = MetadataReplay.Apply(image, ClusterDecisions.RecordRecovery(image, Id(1), NowMs));
+        var again = MetadataReplay.Apply(recovered, ClusterDecisions.RecordRecovery(recovered, Id(2), NowMs));
 
         Assert.Null(SchemaDecisions.HistoryOf(image));
         Assert.NotNull(SchemaDecisions.HistoryOf(recovered));
+        Assert.NotEqual(SchemaDecisions.HistoryOf(recovered), SchemaDecisions.HistoryOf(again));
     }
 
     [Fact]

@@ -117,7 +117,7 @@ public class MetadataRecordCodecTests
         new RemoveMirrorRecord("kafka"),
         new SetTopicMirrorRecord(Topic, new("kafka", Guid.AllBitsSet, PromotedAtMs: 5)),
         new BranchesRecord([(new(Topic, 1), Branch.First(Topic).Fork(Guid.AllBitsSet, 7) with { Start = 3 })]),
-        new RollbackRecord(Guid.AllBitsSet),
+        new RecoveryRecord(Guid.AllBitsSet),
         new RestartLeaseRecord(new NodeId(2)),
         new ReplacedDirectoryRecord(new NodeId(2), Guid.AllBitsSet),
     ];
