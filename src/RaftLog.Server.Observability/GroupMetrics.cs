@@ -105,6 +105,8 @@ public sealed class GroupMetrics : IGroupObserver
 
     void IGroupObserver.OffsetMoved(string groupId, TopicPartition partition, long oldPosition, long newPosition) { }
 
+    void IGroupObserver.CommitFenced(string groupId, TopicPartition partition, string clientId) { }
+
     void IGroupObserver.MemberJoined(in MemberIdentity member, int members) { }
 
     void IGroupObserver.MemberLeft(in MemberIdentity member, in MemberDeparture departure, int members) { }

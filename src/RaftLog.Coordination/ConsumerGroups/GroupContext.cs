@@ -16,6 +16,8 @@ internal sealed class GroupContext(Func<Guid> newId, IGroupObserver observer)
 
     internal OffsetBranches Branches => field ??= new(this);
 
+    internal OffsetFence Fence => field ??= new(this);
+
     internal DeletedTopics DeletedTopics => field ??= new(this);
 
     internal Timers<GroupTimer> Timers { get; } = new();

@@ -130,6 +130,7 @@ public sealed class GroupMachine
         {
             case OffsetRecord offset:
                 _context.Offsets.Replay(offset);
+                _context.Fence.Replay(offset);
                 if (offset.Committed is not null)
                     EnsureGroupExists(offset.GroupId);
                 break;
@@ -167,6 +168,7 @@ public sealed class GroupMachine
         if (record is not OffsetRecord offset)
             return;
         _context.Offsets.ReplayInTransaction(offset, producerId);
+        _context.Fence.Replay(offset);
         EnsureGroupExists(offset.GroupId);
     }
 
@@ -228,6 +230,7 @@ public sealed class GroupMachine
     public GroupDecision DecideConsumerDescribe(in GroupCaller caller, string groupId)
     {
         var decision = _context.Decision.Begin();
+        _context.Fence.RecordRead(caller, groupId);
         _consumers.Descriptions.Decide(caller, groupId);
         return decision;
     }
@@ -405,6 +408,7 @@ public sealed class GroupMachine
     public GroupDecision DecideDescribe(in GroupCaller caller, string groupId)
     {
         var decision = _context.Decision.Begin();
+        _context.Fence.RecordRead(caller, groupId);
         _administration.DecideDescribe(caller, groupId);
         return decision;
     }

@@ -25,6 +25,9 @@ public interface IGroupObserver
     /// <summary>A restore or an unclean election has changed a group's position.</summary>
     void OffsetMoved(string groupId, TopicPartition partition, long oldPosition, long newPosition);
 
+    /// <summary>A commit was rejected, because its position may be from before the move.</summary>
+    void CommitFenced(string groupId, TopicPartition partition, string clientId);
+
     /// <summary>Offsets expired or were deleted.</summary>
     void OffsetsRemoved(string groupId, int partitions);
 }

@@ -124,7 +124,7 @@ internal sealed class OffsetBranches(GroupContext context)
             var moved = Moved(stored, topic, key.Partition);
             if (moved.Position != stored.Position)
                 context.Observer.OffsetMoved(groupId, new(key.Topic, key.Partition), stored.Position, moved.Position);
-            yield return new(groupId, key.Topic, key.Partition, moved);
+            yield return new(groupId, key.Topic, key.Partition, context.Fence.Apply(groupId, stored, moved));
             if (stored.TopicId == topic.Id || !successors.Add(topic.Id))
                 continue;
             foreach (var added in ListNewPartitions(groupId, topic, stored))

@@ -36,17 +36,13 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
             foreach (var partition in topic.Partitions)
             {
                 var metadata = partition.CommittedMetadata ?? "";
-                var outcome =
-                    error == ErrorCode.None && metadata.Length > context.Settings.OffsetMetadataMax
-                        ? ErrorCode.OffsetMetadataTooLarge
-                        : error;
-                rows.Partitions.Add(
-                    new OffsetCommitResponse.Partition
-                    {
-                        PartitionIndex = partition.PartitionIndex,
-                        ErrorCode = outcome,
-                    }
-                );
+                var key = new OffsetKey(request.GroupId, topic.Name, partition.PartitionIndex);
+                var limit =
+                    request.GenerationIdOrMemberEpoch < 0
+                        ? context.Fence.LimitOf(caller, key, partition.CommittedLeaderEpoch, isTransactional)
+                        : null;
+                var outcome = error == ErrorCode.None ? CheckPartition(caller, key, partition, limit) : error;
+                rows.Partitions.Add(new() { PartitionIndex = key.Partition, ErrorCode = outcome });
                 if (outcome != ErrorCode.None)
                     continue;
                 var offset = new CommittedOffset(
@@ -56,10 +52,11 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
                     now.UnixMs,
                     expiresAtMs,
                     topic.TopicId
-                );
-                context.Decision.Append(
-                    context.Branches.RecordOf(new(request.GroupId, topic.Name, partition.PartitionIndex), offset)
-                );
+                )
+                {
+                    IsFenced = limit is not null,
+                };
+                context.Decision.Append(context.Branches.RecordOf(key, offset));
                 committed++;
             }
 
@@ -82,6 +79,8 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
             response.ErrorCode = group.CheckOffsetFetch(request.MemberId, request.MemberEpoch);
         if (response.ErrorCode == ErrorCode.None && MayLackRestore(request))
             response.ErrorCode = ErrorCode.CoordinatorLoadInProgress;
+        if (response.ErrorCode == ErrorCode.None)
+            context.Fence.RecordRead(caller, request.GroupId, isConsumer: request.Topics is not null);
         if (response.ErrorCode != ErrorCode.None)
         {
             // A group-level error has no partition results.
@@ -333,6 +332,21 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
 
         // A non-member may commit to a group that does not exist, which creates the group.
         return request.GenerationIdOrMemberEpoch < 0 ? ErrorCode.None : ErrorCode.GroupIdNotFound;
+    }
+
+    private ErrorCode CheckPartition(
+        in GroupCaller caller,
+        OffsetKey key,
+        OffsetCommitRequest.Partition partition,
+        long? limit
+    )
+    {
+        if (partition.CommittedMetadata?.Length > context.Settings.OffsetMetadataMax)
+            return ErrorCode.OffsetMetadataTooLarge;
+        if (limit is null || partition.CommittedOffset <= limit)
+            return ErrorCode.None;
+        context.Observer.CommitFenced(key.GroupId, new(key.Topic, key.Partition), caller.ClientId);
+        return ErrorCode.UnknownMemberId;
     }
 
     /// <summary>In a classic group, an offset commit counts as a heartbeat.</summary>

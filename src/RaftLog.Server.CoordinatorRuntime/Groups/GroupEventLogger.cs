@@ -57,6 +57,9 @@ internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) :
     public void OffsetMoved(string groupId, TopicPartition partition, long oldPosition, long newPosition) =>
         GroupLog.OffsetMoved(logger, LoggedId.Of(groupId), partition, oldPosition, newPosition);
 
+    public void CommitFenced(string groupId, TopicPartition partition, string clientId) =>
+        GroupLog.CommitFenced(logger, LoggedId.Of(groupId), partition, LoggedId.Of(clientId));
+
     public void OffsetsRemoved(string groupId, int partitions) => metrics.OffsetsRemoved(groupId, partitions);
 
     private static string Describe(GroupRebalanceReason reason) =>

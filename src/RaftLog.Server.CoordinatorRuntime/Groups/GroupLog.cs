@@ -3,7 +3,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
 
-/// <summary>The group coordinator's log messages. Event ids 4206-4210, 4230 and 4231.</summary>
+/// <summary>The group coordinator's log messages. Event ids 4206-4210 and 4230-4232.</summary>
 /// <remarks>
 /// Generations are <c>long</c> because log rate limiting treats an <c>int</c> as an identifier, so each generation
 /// would count as a distinct message.
@@ -77,4 +77,11 @@ internal static partial class GroupLog
         long from,
         long to
     );
+
+    [LoggerMessage(
+        4232,
+        LogLevel.Warning,
+        "Group {Group}: offset commit for {Partition} rejected, because client {ClientId} may have its position from before a restore or an unclean election. If this repeats, restart that client, or set the offset with 'raftlog group seek'"
+    )]
+    internal static partial void CommitFenced(ILogger logger, string group, TopicPartition partition, string clientId);
 }

@@ -18,6 +18,11 @@ internal sealed class TestGroupObserver : IGroupObserver
 
     public void OffsetsCommitted(string groupId, int partitions) => Interlocked.Add(ref _commits, partitions);
 
+    public void CommitFenced(string groupId, TopicPartition partition, string clientId)
+    {
+        // Only logged.
+    }
+
     public void OffsetMoved(string groupId, TopicPartition partition, long oldPosition, long newPosition)
     {
         // No test uses this event.

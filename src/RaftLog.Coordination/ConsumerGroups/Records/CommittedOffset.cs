@@ -29,6 +29,9 @@ public sealed record CommittedOffset(
     /// <summary>Empty on a topic's first branch, whose id is the topic id.</summary>
     internal Guid LaterBranch { get; init; }
 
+    /// <summary>True while a consumer may still have a position on the previous branch.</summary>
+    internal bool IsFenced { get; init; }
+
     /// <summary>Returns this offset on a branch. Kafka's format for an explicit expiry time cannot name one.</summary>
     public CommittedOffset On(Guid topicId, Guid branch) =>
         this with

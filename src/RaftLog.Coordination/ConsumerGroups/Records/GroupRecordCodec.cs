@@ -195,6 +195,7 @@ public static class GroupRecordCodec
             TopicId = committed.TopicId,
             IsMirrored = committed.IsMirrored,
             Branch = committed.LaterBranch,
+            IsFenced = committed.IsFenced,
         };
         return Bytes(version, value, version);
     }
@@ -259,6 +260,7 @@ public static class GroupRecordCodec
                 )
                 {
                     LaterBranch = stored.Branch,
+                    IsFenced = stored.IsFenced,
                 }
             )
             : null;

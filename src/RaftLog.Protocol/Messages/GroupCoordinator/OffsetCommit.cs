@@ -46,4 +46,8 @@ public sealed partial class OffsetCommitValue
     /// <summary>RaftLog's extension: the partition's branch, unless that is the topic's first.</summary>
     [Field("4+", Tag = FieldAttribute.FirstExtensionTag + 1, Ignorable = true)]
     public partial Guid Branch { get; set; }
+
+    /// <summary>RaftLog's extension: true while a consumer may still have a position on the previous branch.</summary>
+    [Field("4+", Tag = FieldAttribute.FirstExtensionTag + 2, Ignorable = true)]
+    public partial bool IsFenced { get; set; }
 }

@@ -99,6 +99,11 @@ internal sealed class GroupHarness : IGroupObserver
         // Counted by metrics only.
     }
 
+    public void CommitFenced(string groupId, TopicPartition partition, string clientId)
+    {
+        // Only logged.
+    }
+
     public void OffsetMoved(string groupId, TopicPartition partition, long oldPosition, long newPosition)
     {
         // Only logged.

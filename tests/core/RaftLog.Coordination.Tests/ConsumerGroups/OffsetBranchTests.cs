@@ -34,12 +34,45 @@ public sealed class OffsetBranchTests
     }
 
     [Theory]
+    [InlineData(5, null)]
+    [InlineData(20, null)]
+    [InlineData(20, 7L)]
+    public void A_removed_member_cannot_commit_its_old_position_without_a_generation(long committed, long? producerId)
+    {
+        _bench.JoinConsumer("a");
+        _bench.Commit(committed, "a", generation: 1, version: 9);
+        Learn(Elected);
+        Assert.Equal(ErrorCode.None, _bench.Commit(4));
+        _bench.Failover();
+
+        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(25, producerId: producerId));
+        Assert.Equal(4, _bench.FetchOne().CommittedOffset);
+        Assert.Equal(ErrorCode.None, _bench.Commit(25, producerId: producerId));
+    }
+
+    [Fact]
+    public void An_admin_tool_advances_a_rewound_offset_after_it_has_described_the_group()
+    {
+        _bench.Commit(20);
+        _bench.Describe();
+        Learn(Elected);
+        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(25));
+
+        _bench.Describe();
+
+        Assert.Equal(ErrorCode.None, _bench.Commit(25));
+        _bench.Failover();
+        Assert.Equal(ErrorCode.None, _bench.Commit(30));
+    }
+
+    [Theory]
     [InlineData(-1)]
     [InlineData(3_600_000)]
     public void A_later_commit_stays_where_it_is(long retentionMs)
     {
         _bench.Commit(20);
         Learn(Elected);
+        _bench.FetchOne();
 
         _bench.Commit(25, retentionMs: retentionMs);
         _bench.Failover();
@@ -55,6 +88,7 @@ public sealed class OffsetBranchTests
         Learn(Elected);
         _bench.Topics = TopicView.Empty.Next(Before);
         _bench.Failover();
+        _bench.Describe();
 
         _bench.Commit(25);
         Learn(Elected);
