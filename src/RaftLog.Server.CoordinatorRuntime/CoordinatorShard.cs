@@ -242,8 +242,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
             return;
         }
 
-        if (loader.SkippedCount > 0)
-            Log.RecordsSkipped(_services.Logger, _partition.Name, loader.SkippedCount, _kind.Subject);
+        if (loader.Scan.SkippedCount > 0)
+            Log.RecordsSkipped(_services.Logger, _partition.Name, loader.Scan.SkippedCount, _kind.Subject);
         var tookMs = _services.Now.UptimeMs - _loadingSinceMs;
         var machine = loader.Machine;
         var level = LevelOf(machine);
@@ -253,7 +253,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
             _kind.Subject,
             _partition.Name,
             machine.Contents,
-            loader.RecordsCount,
+            loader.Scan.RecordsCount,
             tookMs
         );
         BeginLeading(machine);
@@ -434,11 +434,11 @@ internal sealed class CoordinatorShard : IPartitionWatcher
             return;
         }
 
-        var loader = new ShardLoader(this, _partition, _services.Blocking, machine, status);
+        var loader = new ShardLoader(this, _services.Blocking, machine, status);
         Volatile.Write(ref _loader, loader);
         _loadingSinceMs = _services.Now.UptimeMs;
         State = ShardState.Loading;
-        if (loader.TryStart())
+        if (loader.Scan.TryStart())
             return;
         Volatile.Write(ref _loader, null);
         BecomeIdle();

@@ -1,3 +1,5 @@
+using RaftLog.Primitives;
+
 namespace RaftLog.Server.CoordinatorRuntime;
 
 /// <summary>A record read from an internal topic. The receiver may retain its arrays.</summary>
@@ -6,4 +8,10 @@ namespace RaftLog.Server.CoordinatorRuntime;
 /// <param name="TransactionOf">
 /// The producer id of the record's transaction; null for a non-transactional record.
 /// </param>
-internal readonly record struct LoadedRecord(byte[] Key, byte[]? Value, long TimestampMs, long? TransactionOf);
+internal readonly record struct LoadedRecord(
+    Offset Offset,
+    byte[] Key,
+    byte[]? Value,
+    long TimestampMs,
+    long? TransactionOf
+);
