@@ -77,7 +77,7 @@ public static class ClusterFeatures
     /// The newest RaftLog format level this release can run. It gates which entry kinds, records and frames are
     /// written.
     /// </summary>
-    public const int FormatLevelMax = 10;
+    public const int FormatLevelMax = 11;
 
     /// <summary>
     /// The first format level that supports unclean recovery of a partition from one surviving replica (ADR 0013).
@@ -152,6 +152,9 @@ public static class ClusterFeatures
 
     /// <summary>The first format level whose metadata lists the replaced data directories (ADR 0008).</summary>
     public const int ReplacedDirectoriesLevel = 10;
+
+    /// <summary>The first format level at which recoveries ask the transaction coordinators (ADR 0048).</summary>
+    public const int ReconciliationLevel = 11;
 
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =

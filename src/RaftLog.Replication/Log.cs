@@ -240,7 +240,7 @@ internal static partial class Log
     [LoggerMessage(
         2017,
         LogLevel.Warning,
-        "Unclean election: {Partition} has permanently lost its majority and continues from this broker's replica alone, in term {Term}. Records may be missing starting at offset {EndOffset}"
+        "Unclean election: {Partition} has permanently lost its majority and continues from this broker's replica alone, in term {Term}. Records may be missing starting at offset {EndOffset}, or at an earlier offset that the controller logs"
     )]
     internal static partial void GoesOnAlone(ILogger logger, TopicPartition partition, Term term, Offset endOffset);
 

@@ -38,6 +38,7 @@ public sealed class ReplicationHost : IDisposable
     private readonly ReplicaReopener _reopener;
     private readonly Deletions _deletions;
     private readonly LeadershipDrains _drains;
+    private readonly HighWatermarkCheckpoint _highWatermarks;
 
     private readonly RetentionCheck _retention;
 
@@ -76,7 +77,8 @@ public sealed class ReplicationHost : IDisposable
         _deletions = new(_registry, _storage, io, logger);
         Witnesses = new(_registry, _storage, _opener, _deletions);
         Restorer = new(_storage, Rollback, _deletions, io, _services.Calendar);
-        UncleanRecovery = new(_registry, _storage, Rollback, time, logger);
+        _highWatermarks = new(_registry, _storage, time);
+        UncleanRecovery = new(_registry, _storage, Rollback, _highWatermarks, time, logger);
         Peers = new(environment.Directory.NodeId, _registry, _services.Awake, _services.Liveness, Disk, ClusterSpace);
 
         // Single-replica groups do not count, because their leadership cannot be transferred.
@@ -436,6 +438,7 @@ public sealed class ReplicationHost : IDisposable
         Cleaner.Stop();
         _deletions.Stop();
         _drains.Complete(isStopping: true);
+        _highWatermarks.Write();
         if (_services.Options.ClosesInParallel)
             Parallel.ForEach(_registry.All, CloseOne);
         else
@@ -513,6 +516,7 @@ public sealed class ReplicationHost : IDisposable
         _services.MemoryModeLogs.Tick(_services.Calendar.GetUtcNow().ToUnixTimeMilliseconds());
         _storage.Logs.Wal?.Maintain();
         Checkpoints.WriteIfDue();
+        _highWatermarks.WriteIfDue();
         _reopener.ScheduleDue();
         _deletions.Retry();
         if (_partitionServices.Remote is { } remote)

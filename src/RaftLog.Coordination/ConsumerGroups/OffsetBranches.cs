@@ -83,7 +83,7 @@ internal sealed class OffsetBranches(GroupContext context)
     private static CommittedOffset Moved(CommittedOffset committed, TopicImage topic, int partition)
     {
         var branch = topic.BranchOf(partition);
-        var position = branch.Resolve(committed.Branch, committed.Position);
+        var position = branch.Resolve(committed.Branch, committed.Position, committed.LeaderEpoch);
         var isValid =
             position == committed.Position
             && !FinishedLetters.ListsOffsetsFrom(branch.SharedEndWith(committed.Branch), position, committed.Metadata);

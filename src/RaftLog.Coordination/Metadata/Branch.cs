@@ -27,6 +27,12 @@ public sealed record Branch(Guid Id, long Start, ImmutableArray<BranchPoint> Poi
     /// </summary>
     public bool SucceedsAll => UnknownSharedEnd == 0;
 
+    /// <summary>
+    /// The last leader epoch and the end of an elected log whose tail was not known to be committed. A consumer that
+    /// has read a record of that epoch proves that the log is shared up to that record.
+    /// </summary>
+    public (int LeaderEpoch, long End)? Tail { get; init; }
+
     /// <summary>A number that stands for the id. A sum over partitions changes when one of them branches.</summary>
     public long Checksum => BinaryPrimitives.ReadInt64LittleEndian(Id.ToByteArray());
 
@@ -37,8 +43,10 @@ public sealed record Branch(Guid Id, long Start, ImmutableArray<BranchPoint> Poi
     /// Returns the position from which a consumer that had reached <paramref name="position"/> on another branch reads
     /// every record of this branch that it has not read.
     /// </summary>
-    public long Resolve(Guid branch, long position) =>
-        branch == Id || position < 0 ? position : Math.Max(Start, Math.Min(position, SharedEndWith(branch)));
+    public long Resolve(Guid branch, long position, int leaderEpoch = -1) =>
+        branch == Id || position < 0
+            ? position
+            : Math.Max(Start, Math.Min(position, TailEndFor(branch, leaderEpoch) ?? SharedEndWith(branch)));
 
     /// <summary>Returns the offset below which this branch and another have the same records.</summary>
     public long SharedEndWith(Guid branch) => Find(branch) ?? UnknownSharedEnd;
@@ -65,6 +73,7 @@ public sealed record Branch(Guid Id, long Start, ImmutableArray<BranchPoint> Poi
     public bool Equals(Branch? other) =>
         other is not null
         && (Id, Start, UnknownSharedEnd) == (other.Id, other.Start, other.UnknownSharedEnd)
+        && Tail == other.Tail
         && Points.SequenceEqual(other.Points);
 
     /// <inheritdoc/>
@@ -72,6 +81,11 @@ public sealed record Branch(Guid Id, long Start, ImmutableArray<BranchPoint> Poi
 
     private IEnumerable<BranchPoint> PointsBelow(long end) =>
         Points.Select(point => point with { SharedEnd = Math.Min(point.SharedEnd, end) }).Prepend(new(Id, end));
+
+    private long? TailEndFor(Guid branch, int leaderEpoch) =>
+        Tail is { } tail && tail.LeaderEpoch == leaderEpoch && Points is [var parent, ..] && parent.Branch == branch
+            ? tail.End
+            : null;
 
     private long? Find(Guid branch)
     {

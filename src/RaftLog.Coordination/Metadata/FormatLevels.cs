@@ -27,6 +27,10 @@ public static class FormatLevels
                 SetBrokerConfigsRecord broker => Of(broker.Changes),
                 SetGroupConfigsRecord group => Of(group.Changes),
                 BackupRecord { Backup.Revision.Number: > 0 } => HistoryLevel,
+                BranchesRecord branches when branches.Rows.Any(static row => row.Branch.Tail is not null) =>
+                    ReconciliationLevel,
+                SurvivorsRecord election when election.Rows.Any(static row => !row.Survivor.Markers.IsEmpty) =>
+                    ReconciliationLevel,
                 _ => FormatLevelMin,
             }
         );

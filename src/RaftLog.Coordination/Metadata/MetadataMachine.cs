@@ -270,12 +270,14 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// Unclean ElectLeaders: partitions with no leader, and no majority to elect one, recover from the best surviving
     /// log.
     /// </summary>
-    /// <param name="partitions">The partitions, or null for all that have no leader.</param>
+    /// <param name="partitions">The partitions.</param>
     /// <param name="survey">The state of the replica logs on the live brokers.</param>
+    /// <param name="isNamed">False if the operator asked for all partitions that need an election.</param>
     public Decision<ImmutableArray<ElectionResult>> DecideUncleanElection(
-        ImmutableArray<(string Topic, int Partition)>? partitions,
-        ReplicaSurvey survey
-    ) => new UncleanElection(Image, survey).Decide(partitions);
+        ImmutableArray<(string Topic, int Partition)> partitions,
+        ReplicaSurvey survey,
+        bool isNamed = true
+    ) => new UncleanElection(Image, survey, isNamed).Decide(partitions);
 
     /// <summary>
     /// IncrementalAlterConfigs for topics and brokers. The empty broker name means the cluster-wide default.

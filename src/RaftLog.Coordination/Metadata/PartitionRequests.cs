@@ -75,7 +75,17 @@ public sealed record ElectionResult(
     string? Message = null,
     LeadershipTransfer? Transfer = null,
     PartitionSurvivor? Survivor = null
-);
+)
+{
+    /// <summary>The log of <see cref="Survivor"/>.</summary>
+    public ReplicaLog? Log { get; init; }
+
+    /// <summary>The part of the message that names the affected clients and transactions.</summary>
+    public string Consequences { get; init; } = "";
+
+    /// <summary>True if the error usually passes within seconds.</summary>
+    public bool IsTransient { get; init; }
+}
 
 /// <summary>
 /// A request for a partition leader to transfer leadership. Not persisted: only the leader can start the transfer, and

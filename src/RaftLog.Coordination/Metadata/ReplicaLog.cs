@@ -62,4 +62,7 @@ public sealed record ReplicaSurvey(ImmutableArray<ReplicaLog> Logs, ImmutableSor
 
     /// <summary>The metadata at the start of the survey; null if unknown.</summary>
     public MetadataImage? ImageAtStart { get; init; }
+
+    /// <summary>The assessments of the logs that an earlier survey chose; null if none was made.</summary>
+    public ImmutableDictionary<RaftGroupId, ElectionLoss>? Losses { get; init; }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using RaftLog.Primitives;
+using RaftLog.Records;
 
 namespace RaftLog.Coordination.Transactions;
 
@@ -76,6 +77,16 @@ public sealed record StoredTransaction
 
     /// <summary>The producer id and epoch for the next transaction.</summary>
     internal ProducerIdentity Owner => NextProducerId == ProducerIdentity.NoId ? Producer : new(NextProducerId, 0);
+
+    /// <summary>Returns the marker of a transaction that is completing.</summary>
+    internal TransactionMarker MarkerOf(Term coordinatorEpoch) =>
+        new(
+            IsCommitted ? ControlRecordType.Commit : ControlRecordType.Abort,
+            Producer.Id,
+            Producer.Epoch,
+            coordinatorEpoch.Value,
+            UpdatedMs
+        );
 
     internal bool IsOwnedBy(ProducerIdentity producer) =>
         producer == Owner && producer.Epoch <= ProducerIdentity.EpochMax;

@@ -2,7 +2,6 @@ using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Records;
 
 namespace RaftLog.Coordination.Transactions;
 
@@ -121,16 +120,24 @@ public sealed class TransactionMachine
     /// </summary>
     public TransactionDecision DecideBranch(Branch branch, in DecisionTime now)
     {
-        _decision.Begin();
         Branch = branch;
-        foreach (var (id, stored) in _open.ToList())
-        {
-            if (stored.CoordinatorBranch != BranchId && !stored.IsCompleting)
-                Abort(id, stored, TransactionEndCause.Branched, now);
-        }
-
-        return _decision;
+        return AbortUndecided(stored => stored.CoordinatorBranch != BranchId, now);
     }
+
+    /// <summary>
+    /// Aborts the undecided transactions in partitions that are about to be elected, and may lose their records.
+    /// </summary>
+    public TransactionDecision DecideElection(IEnumerable<SurvivingLog> logs, in DecisionTime now)
+    {
+        var elected = logs.Select(static log => log.Name).ToHashSet();
+        return AbortUndecided(stored => elected.Overlaps(stored.Partitions), now);
+    }
+
+    /// <summary>
+    /// Selects the producers whose transactions this coordinator will end. It never accepts the others again.
+    /// </summary>
+    public IReadOnlyList<long> SelectKnown(IEnumerable<long> producerIds) =>
+        [.. All.Where(row => IsValid(row.Stored)).Select(static row => row.Stored.Producer.Id).Intersect(producerIds)];
 
     /// <summary>
     /// Handles a request. If the previous transaction must complete first, the response comes in a later decision.
@@ -193,12 +200,27 @@ public sealed class TransactionMachine
         ];
 
     /// <summary>
-    /// True if a transaction of another branch is completed as it was decided. A commit marker without a new epoch
-    /// could end a later transaction whose records are lost here. A rollback loses none that a partition still has.
+    /// True if a transaction of another branch is completed as it was decided. On a broker of an earlier release, a
+    /// commit marker without a new epoch could end a later transaction, which an election has lost here.
     /// </summary>
     private bool KeepsOutcome(StoredTransaction stored) =>
         stored.IsCompleting
-        && (stored.BumpedEpoch || Branch?.SharedEndWith(stored.CoordinatorBranch) is null or long.MaxValue);
+        && (
+            Metadata.FormatLevel >= ClusterFeatures.ReconciliationLevel
+            || stored.BumpedEpoch
+            || Branch?.SharedEndWith(stored.CoordinatorBranch) is null or long.MaxValue
+        );
+
+    /// <summary>The state of another branch counts only until its transaction is complete.</summary>
+    private bool IsValid(StoredTransaction found) => found.IsOpen || found.CoordinatorBranch == BranchId;
+
+    private TransactionDecision AbortUndecided(Func<StoredTransaction, bool> isAffected, in DecisionTime now)
+    {
+        _decision.Begin();
+        foreach (var (id, stored) in _open.Where(each => !each.Value.IsCompleting && isAffected(each.Value)).ToList())
+            Abort(id, stored, TransactionEndCause.Branched, now);
+        return _decision;
+    }
 
     private void Process(IRequestHandle handle, TransactionRequest request, in DecisionTime now)
     {
@@ -210,7 +232,7 @@ public sealed class TransactionMachine
         )
             Abort(id, ongoing, TransactionEndCause.Branched, now);
 
-        var before = Find(id) is { } found && (found.IsOpen || found.CoordinatorBranch == BranchId) ? found : null;
+        var before = Find(id) is { } found && IsValid(found) ? found : null;
         var step = StepOf(before, request, now.UnixMs);
         if (step.Next is { } next)
         {
@@ -270,15 +292,7 @@ public sealed class TransactionMachine
     private void RequestMarkerWrites(string id, TransactionEndCause cause)
     {
         var stored = _entries[id].Stored;
-        var type = stored.IsCommitted ? ControlRecordType.Commit : ControlRecordType.Abort;
-        var marker = new TransactionMarker(
-            type,
-            stored.Producer.Id,
-            stored.Producer.Epoch,
-            _coordinatorEpoch.Value,
-            stored.UpdatedMs
-        );
-        _decision.RequestMarkers(new MarkerWriteRequest(id, stored, marker, cause));
+        _decision.RequestMarkers(new MarkerWriteRequest(id, stored, stored.MarkerOf(_coordinatorEpoch), cause));
     }
 
     private void ExpireUnusedIds(in DecisionTime now)

@@ -14,6 +14,14 @@ public sealed partial class ElectLeadersRequest
     [Field("0+", Default = 60000)]
     public partial int TimeoutMs { get; set; }
 
+    /// <summary>RaftLog's extension: an unclean election also accepts a loss that it could avoid.</summary>
+    [Field("2+", Tag = FieldAttribute.FirstExtensionTag, Ignorable = true)]
+    public partial bool IsForced { get; set; }
+
+    /// <summary>RaftLog's extension: an unclean election covers only the partitions of internal topics.</summary>
+    [Field("2+", Tag = FieldAttribute.FirstExtensionTag + 1, Ignorable = true)]
+    public partial bool IsInternalOnly { get; set; }
+
     public sealed partial class TopicPartitionsRow
     {
         public partial string Topic { get; set; }

@@ -36,6 +36,9 @@ internal sealed class SurvivingLogs(ReplicaStorage storage, RaftGroupId id, Topi
         return best;
     }
 
+    /// <summary>Opens a result of <see cref="FindQuarantinedAheadOf"/> where it is.</summary>
+    internal PartitionLog Reopen(PartitionLog quarantined) => Open(quarantined.Directory, checkpoint: null);
+
     /// <summary>
     /// Opens the most up-to-date log, in the replica's folder. A crash at any point leaves the same log to choose.
     /// </summary>

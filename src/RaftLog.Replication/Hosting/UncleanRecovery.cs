@@ -26,6 +26,7 @@ public sealed class UncleanRecovery
     private readonly ReplicaRegistry _registry;
     private readonly ReplicaStorage _storage;
     private readonly RollbackState _rollback;
+    private readonly HighWatermarkCheckpoint _highWatermarks;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
 
@@ -33,9 +34,18 @@ public sealed class UncleanRecovery
         ReplicaRegistry registry,
         ReplicaStorage storage,
         RollbackState rollback,
+        HighWatermarkCheckpoint highWatermarks,
         TimeProvider time,
         ILogger logger
-    ) => (_registry, _storage, _rollback, _time, _logger) = (registry, storage, rollback, time, logger);
+    ) =>
+        (_registry, _storage, _rollback, _highWatermarks, _time, _logger) = (
+            registry,
+            storage,
+            rollback,
+            highWatermarks,
+            time,
+            logger
+        );
 
     /// <summary>
     /// True if the local replica has not applied the unclean election of <paramref name="term"/>, and so must not be
@@ -59,6 +69,30 @@ public sealed class UncleanRecovery
             _registry.FindWitness(id)?.DescribeAsync().GetAwaiter().GetResult(),
         ];
         return [.. found.OfType<ReplicaDescription>()];
+    }
+
+    /// <summary>Describes the end of the log that <see cref="Describe"/> offers; null if there is none.</summary>
+    public LogTail? DescribeTail(RaftGroupId id, TopicPartition name, Term survivedIn)
+    {
+        using (_registry.ReplaceLock.EnterScope())
+        {
+            if (DescribeCopy(id, name, survivedIn) is not { IsCorrupt: false } copy)
+                return null;
+            var logs = new SurvivingLogs(_storage, id, name);
+            var quarantined = logs.FindQuarantinedAheadOf(new(copy.LastTerm, copy.LastIndex));
+            if (quarantined is null && _registry.FindPartition(id) is { } open)
+                return WithCheckpoint(open.DescribeTailAsync().GetAwaiter().GetResult(), copy.LastTerm);
+            var log = quarantined is null ? logs.OpenOwn(checkpoint: null) : logs.Reopen(quarantined);
+            var tail = ReadTail(log);
+            log.Discard();
+            return WithCheckpoint(tail, log.LastTerm);
+        }
+
+        LogTail WithCheckpoint(LogTail tail, Term lastTerm) =>
+            tail with
+            {
+                CommittedEnd = Offset.Max(tail.CommittedEnd, _highWatermarks.Find(id, lastTerm)),
+            };
     }
 
     /// <summary>A refilling replica offers its quarantined log while that is ahead of the refilled part.</summary>
@@ -115,10 +149,19 @@ public sealed class UncleanRecovery
     /// Makes the local replica the survivor: closes it and appends a configuration entry in <paramref name="term"/>
     /// with this replica as the only voter. When reopened, it elects itself under the normal rules.
     /// </summary>
+    /// <param name="id">The partition.</param>
+    /// <param name="name">The partition's name.</param>
+    /// <param name="term">The survivor's term.</param>
+    /// <param name="outcomes">The coordinators' markers for open transactions, by their first offsets.</param>
     /// <returns>False if this was already done or the replica is unknown.</returns>
     /// <exception cref="LogCorruptException">The log is corrupt, so another survivor must be chosen.</exception>
     /// <exception cref="StorageFailedException">A disk operation failed.</exception>
-    public bool ContinueAsSoleVoter(RaftGroupId id, TopicPartition name, Term term)
+    public bool ContinueAsSoleVoter(
+        RaftGroupId id,
+        TopicPartition name,
+        Term term,
+        IReadOnlyDictionary<Offset, TransactionMarker>? outcomes = null
+    )
     {
         using (_registry.ReplaceLock.EnterScope())
         {
@@ -137,17 +180,19 @@ public sealed class UncleanRecovery
             // Write the entry before saving the term. After a crash in between, the replica cannot start until this
             // method runs again.
             var alone = new SoleVoter(_storage.Directory.NodeId, replica, term);
-            alone.WriteLog(log, _storage.Logs.Pool, _time.GetUtcNow(), markers: AbortOpenTransactions(log, name));
+            alone.WriteLog(
+                log,
+                _storage.Logs.Pool,
+                _time.GetUtcNow(),
+                markers: EndOpenTransactions(log, name, outcomes)
+            );
             _storage.Journal.Save(id, alone.Journaled);
             return true;
         }
     }
 
-    /// <summary>
-    /// The lost entries may have ended an open transaction, and begun its producer's next. That transaction's commit
-    /// would show aborted records. A mirror's transactions end as they do at its source.
-    /// </summary>
-    private List<TransactionMarker> AbortOpenTransactions(PartitionLog log, TopicPartition name)
+    /// <summary>Closes the log if it cannot be read.</summary>
+    private static LogTail ReadTail(PartitionLog log)
     {
         var state = new PartitionState(new ProducerLimits(long.MaxValue));
         try
@@ -160,15 +205,36 @@ public sealed class UncleanRecovery
             throw;
         }
 
-        if (state.Mirror.State.AwaitsPromotion || state.Producers.FirstOpenOffset is not { } first)
-            return [];
-        List<TransactionMarker> markers = [.. state.AbortOpenTransactions(_time.GetUtcNow().ToUnixTimeMilliseconds())];
-        Log.ElectionAbortsTransactions(
-            _logger,
-            name,
-            string.Join(", ", markers.Select(static each => each.ProducerId)),
-            first
-        );
+        return LogTail.Of(state, log.FirstOffset, log.EndOffset);
+    }
+
+    /// <summary>
+    /// No transaction may stay open. The lost entries may have ended it, and begun its producer's next, whose marker
+    /// would then decide both.
+    /// </summary>
+    private List<TransactionMarker> EndOpenTransactions(
+        PartitionLog log,
+        TopicPartition name,
+        IReadOnlyDictionary<Offset, TransactionMarker>? outcomes
+    )
+    {
+        List<TransactionMarker> markers = [];
+        foreach (var open in ReadTail(log).OpenTransactions)
+        {
+            var first = open.TransactionFirstOffset.GetValueOrDefault();
+            if (
+                outcomes is null
+                || !outcomes.TryGetValue(first, out var marker)
+                || marker.ProducerId != open.ProducerId
+            )
+            {
+                marker = open.ForcedAbort(_time.GetUtcNow().ToUnixTimeMilliseconds());
+                Log.ElectionAbortsTransactions(_logger, name, $"{open.ProducerId}", first);
+            }
+
+            markers.Add(marker);
+        }
+
         return markers;
     }
 

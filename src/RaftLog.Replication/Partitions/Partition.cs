@@ -306,6 +306,13 @@ public sealed class Partition : IReplicaListener
             static () => []
         );
 
+    /// <summary>Describes the end of the log. Runs on the pump.</summary>
+    public Task<LogTail> DescribeTailAsync() =>
+        _pump.QueryAsync(
+            () => LogTail.Of(_state, _log.HighWatermark, _log.Store.EndOffset),
+            () => new(Status.HighWatermark, Status.LogEndOffset, 0, [])
+        );
+
     /// <summary>
     /// Subscribes <paramref name="watcher"/> to partition changes. Recheck <see cref="Status"/> afterwards, so as not
     /// to miss a concurrent change.

@@ -202,7 +202,7 @@ public sealed class PartitionMirror
         return TryAppendBatch(batch);
     }
 
-    private bool TryAbort(ProducerStateEntry producer) => TryAppendMarker(producer.ForcedAbort(_log.NowMs));
+    private bool TryAbort(ProducerStateEntry producer) => TryAppendMarker(producer.Describe().ForcedAbort(_log.NowMs));
 
     private bool TryAppendMarker(TransactionMarker marker) =>
         TryAppendBatch(_payloads.Copy(ControlBatch.Build(marker, End)));

@@ -154,7 +154,7 @@ internal sealed class PartitionState : IPartitionState, ITransactionalState
     public IEnumerable<TransactionMarker> AbortOpenTransactions(long timestampMs)
     {
         for (var producer = Producers.FirstInTransaction; producer is not null; producer = producer.Next)
-            yield return producer.ForcedAbort(timestampMs);
+            yield return producer.Describe().ForcedAbort(timestampMs);
     }
 
     public bool IsForcedAbort(in LogEntry entry, ReadOnlySpan<byte> payload) =>

@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Records;
 
 namespace RaftLog.Replication.Producers;
 
@@ -19,4 +20,11 @@ public readonly record struct ProducerDescription(
 
     /// <summary>The first offset of the producer's open transaction, or null.</summary>
     public Offset? TransactionFirstOffset { get; init; }
+
+    /// <summary>The timestamp of the coordinator's last marker in this epoch, or null.</summary>
+    public long? LastMarkerTimestampMs { get; init; }
+
+    /// <summary>Returns the marker that aborts the open transaction without its coordinator.</summary>
+    public TransactionMarker ForcedAbort(long timestampMs) =>
+        new(ControlRecordType.Abort, ProducerId, ProducerEpoch, MarkerMetadata.NoCoordinator, timestampMs);
 }

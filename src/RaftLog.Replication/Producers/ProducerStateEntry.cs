@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using RaftLog.Primitives;
-using RaftLog.Records;
 
 namespace RaftLog.Replication.Producers;
 
@@ -106,15 +105,13 @@ internal sealed class ProducerStateEntry(long id)
             into.Add(marker.Offset);
     }
 
-    /// <summary>Returns the marker that aborts the open transaction without its coordinator.</summary>
-    internal TransactionMarker ForcedAbort(long timestampMs) =>
-        new(ControlRecordType.Abort, id, Epoch, MarkerMetadata.NoCoordinator, timestampMs);
-
     internal ProducerDescription Describe() =>
         new(id, Epoch, _newest.LastSequence, LastAppendTimeMs)
         {
             CoordinatorEpoch = LastMarker?.CoordinatorEpoch ?? MarkerMetadata.NoCoordinator,
             TransactionFirstOffset = IsInTransaction ? TransactionFirstOffset : null,
+            LastMarkerTimestampMs =
+                LastMarker is { CoordinatorEpoch: >= 0 } last && last.ProducerEpoch == Epoch ? last.TimestampMs : null,
         };
 
     /// <summary>Writes this entry in the format documented on <see cref="ProducerTable.WriteTo"/>.</summary>

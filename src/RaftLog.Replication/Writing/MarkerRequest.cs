@@ -53,10 +53,17 @@ internal sealed record MarkerRequest(TransactionMarker Marker, MarkerKind Kind)
         if (Kind == MarkerKind.RaisesEpoch)
             return true;
 
-        // Timestamps from different coordinators are not comparable. A new coordinator's duplicate marker is harmless,
-        // because that coordinator starts no transaction until that marker is appended.
+        // A new coordinator's duplicate is appended, to fence the old coordinator. But after an unclean election
+        // of the coordinator, the duplicate could end a later transaction that the coordinator has lost.
         return producer.LastMarker is { } last
-            && (last.ProducerEpoch, last.CoordinatorEpoch) == (Marker.ProducerEpoch, Marker.CoordinatorEpoch)
+            && last.ProducerEpoch == Marker.ProducerEpoch
+            && (
+                last.CoordinatorEpoch == Marker.CoordinatorEpoch
+                || (
+                    last.CoordinatorEpoch >= 0
+                    && new Term(Marker.CoordinatorEpoch).IsInOtherHistoryThan(new(last.CoordinatorEpoch))
+                )
+            )
             && Marker.TimestampMs <= last.TimestampMs;
     }
 }

@@ -6,6 +6,7 @@ using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Elections;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.KafkaApi.Taps;
 using RaftLog.Server.Security.Authorization;

@@ -1,6 +1,7 @@
 using RaftLog.Admin.Models;
 using RaftLog.Protocol;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Elections;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.KafkaApi.Taps;

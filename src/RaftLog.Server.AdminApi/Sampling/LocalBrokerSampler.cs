@@ -4,6 +4,7 @@ using RaftLog.Protocol;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Elections;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.KafkaApi.Quotas;
@@ -105,7 +106,7 @@ internal sealed class LocalBrokerSampler(
                 .Partitions.Select(static each => each.Id.Group)
                 .Distinct()
                 .Select(async group =>
-                    (await node.Host.DescribeOpenAsync(group)).Select(found => UncleanElections.LogOf(group, found))
+                    (await node.Host.DescribeOpenAsync(group)).Select(found => ReplicaSurveyor.LogOf(group, found))
                 )
         );
         return ReplicaLogsCodec.EncodeResponse([.. logs.SelectMany(static each => each)]).ToArray();

@@ -5,6 +5,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication;
 using RaftLog.Replication.Tiering;
+using RaftLog.Server.Cluster.Elections;
 using RaftLog.Server.Observability;
 using RaftLog.Storage.Objects;
 
@@ -72,6 +73,9 @@ internal sealed class ClusterBackup
 
     /// <summary>Null until the broker accepts requests.</summary>
     internal IBackupPeers? Peers { get; set; }
+
+    /// <inheritdoc cref="Peers"/>
+    internal TransactionReconciler? Transactions { get; set; }
 
     /// <summary>Lets the partitions upload once the metadata has a backup id.</summary>
     internal void ApplyMetadata(MetadataImage image)

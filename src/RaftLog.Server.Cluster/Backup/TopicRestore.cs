@@ -90,7 +90,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         var survey = Survey(order, metadata, points);
         var restored = NewTopicOf(order, points[0]);
         var branches = Array.ConvertAll(points, point => point.BranchAs(restored.Id, SharesBranches(order.From)));
-        var ofReplacement = existing is null ? [] : await WarnOfReplacementAsync(existing, topic, branches);
+        var ofReplacement = existing is null ? [] : await WarnOfReplacementAsync(existing, points, branches);
         var report = await start.RunAsync(
             survey,
             new() { [topic.Id] = restored },
@@ -162,10 +162,10 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         && (backupId == own.Id || (backupId == own.RestoredFrom && own.PreviousId is null));
 
     /// <summary>Reports the records that a replacement drops, and so the offsets to which groups go back.</summary>
-    private async Task<string[]> WarnOfReplacementAsync(TopicImage existing, TopicImage stored, Branch[] branches)
+    private async Task<string[]> WarnOfReplacementAsync(TopicImage existing, RestorePoint[] points, Branch[] branches)
     {
         if (cluster.Image.FormatLevel < ClusterFeatures.BranchLevel)
-            return existing.Id == stored.Id
+            return existing.Id == points[0].Topic.Id
                 ? []
                 :
                 [
@@ -178,12 +178,30 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             let current = existing.BranchOf(index)
             let position = branches.ElementAtOrDefault(index)?.Replacing(current).SharedEndWith(current.Id) ?? 0
             where ends[PartitionId.Of(existing.GroupOf(index))].DefaultIfEmpty(long.MaxValue).Max() > position
-            select $"{existing.Name}-{index} at offset {position}";
-        return dropped.ToList() is [_, ..] partitions
-            ?
-            [
-                $"The replacement drops the existing records starting in {string.Join(", ", partitions)}. Groups that have read further go back. If a processor wrote the dropped records, rewind its group with 'raftlog group seek'.",
-            ]
+            select new SurvivingLog(
+                existing.Name,
+                index,
+                position,
+                position > 0 ? points[index].CompleteMs : 0,
+                Open: []
+            );
+        if (dropped.ToList() is not [_, ..] logs)
+            return [];
+        var partitions = logs.Select(static each => $"{each.Topic}-{each.Partition} at offset {each.CommittedEnd}");
+        return
+        [
+            $"The replacement drops the existing records starting in {string.Join(", ", partitions)}. Groups that have read further go back. If a processor wrote the dropped records, rewind its group with 'raftlog group seek'.",
+            .. await WarnOfTransactionsAsync(logs),
+        ];
+    }
+
+    private async Task<string[]> WarnOfTransactionsAsync(List<SurvivingLog> logs)
+    {
+        if (backup.Transactions is null || cluster.Image.FormatLevel < ClusterFeatures.ReconciliationLevel)
+            return [];
+        var found = await backup.Transactions.AskAsync(new(logs, ProducerIds: [], IsReadOnly: true));
+        return ElectionLoss.DescribeCommits(found.Responses.SelectMany(static each => each.Markers)) is { } commits
+            ? [commits]
             : [];
     }
 

@@ -122,6 +122,12 @@ internal enum PeerCallKind : byte
     /// </summary>
     Report = 40,
 
+    /// <summary>Describes the ends of the logs that an unclean election is about to choose. Format level 11.</summary>
+    DescribeSurvivors = 41,
+
+    /// <summary>Asks the receiver's transaction coordinators about producers and outcomes. Format level 11.</summary>
+    ReconcileTransactions = 42,
+
     /// <summary>
     /// To a leader: list or discard a partition's corrupt ranges. Earlier releases reject this call, and the admin API
     /// returns 503.

@@ -299,7 +299,7 @@ internal sealed class PartitionApplier
         // no takeover by then, the disk must be an old copy, such as a backup. Taking over again would fork the log.
         var isOver = hasLeader && partition.State.Voters.Copies().Any(copy => copy != _self);
         if (survivor.Replica == _self && !isOver)
-            _host.UncleanRecovery.ContinueAsSoleVoter(group, name, survivor.Epoch);
+            _host.UncleanRecovery.ContinueAsSoleVoter(group, name, survivor.Epoch, survivor.Markers);
         else
             _host.UncleanRecovery.Follow(
                 group,

@@ -65,6 +65,13 @@ internal sealed class HostedTransactions(
     internal void Decide(ShardCall call, TransactionRequest request, in DecisionTime now) =>
         Apply(Machine.Decide(call, request, now), now);
 
+    /// <summary>Decides the transactions in the request's partitions, and responds with the known producers.</summary>
+    internal void Reconcile(ShardCall call, ReconciliationRequest request, in DecisionTime now)
+    {
+        Apply(Machine.DecideElection(request.Logs, now), now);
+        shard.Respond(call, Machine.SelectKnown(request.ProducerIds));
+    }
+
     /// <summary>
     /// Sends a read-only response once the state it reflects is committed and a quorum has confirmed leadership.
     /// </summary>

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Primitives;
 
 namespace RaftLog.Server.CoordinatorRuntime.Transactions;
 
@@ -37,4 +38,16 @@ internal static partial class Log
         "Aborting the transaction of {TransactionalId}: an unclean election or a restore may have lost its records"
     )]
     internal static partial void Branched(ILogger logger, string transactionalId);
+
+    [LoggerMessage(
+        4254,
+        LogLevel.Warning,
+        "Aborted an orphaned transaction in {Partition}: no coordinator knows producer {ProducerId} after a recovery. Its records, starting at offset {Offset}, are hidden from read_committed consumers"
+    )]
+    internal static partial void OrphanAborted(
+        ILogger logger,
+        TopicPartition partition,
+        long producerId,
+        Offset offset
+    );
 }

@@ -2,6 +2,7 @@ using RaftLog.Coordination;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.CoordinatorRuntime.Transactions;
@@ -25,6 +26,8 @@ internal sealed class TransactionCoordinator(
         ))
     )
 {
+    private readonly IBlockingThreads _blocking = services.Blocking;
+
     /// <summary>
     /// Handles a request, and completes when the decision is committed. Returns NOT_COORDINATOR if this broker does not
     /// coordinate the transactional id.
@@ -51,6 +54,13 @@ internal sealed class TransactionCoordinator(
     internal Task<(List<(string TransactionalId, StoredTransaction Stored)>? Ids, ErrorCode Error)[]> ListAsync() =>
         QueryAllShardsAsync(static () => Reading(static machine => machine.All.ToList()));
 
+    /// <summary>Returns the responses of the shards that this broker leads, and omits those that fail.</summary>
+    internal async Task<ReconciliationResponse[]> ReconcileAsync(ReconciliationRequest request)
+    {
+        var responses = await Task.WhenAll(LeaderShards.Select(shard => ReconcileAsync(shard, request)));
+        return [.. responses.OfType<ReconciliationResponse>()];
+    }
+
     /// <summary>Samples the shards for metrics. Skips the quorum check, which would wake quiesced partitions.</summary>
     internal Task<TransactionSample[]> SampleAsync() =>
         QueryAllShardsAsync(static () =>
@@ -69,6 +79,32 @@ internal sealed class TransactionCoordinator(
             (hosted, self, _) => hosted.Respond(self, (read(hosted.Machine), ErrorCode.None)),
             static error => (null, error)
         );
+
+    /// <summary>
+    /// A shard with too few in-sync replicas, as after its own election, can neither abort nor commit. Its log still
+    /// has its decisions, and it disowns no producer.
+    /// </summary>
+    private async Task<ReconciliationResponse?> ReconcileAsync(CoordinatorShard shard, ReconciliationRequest request)
+    {
+        var (partition, known) = (shard.Partition, (IReadOnlyList<long>?)null);
+        if (!request.IsReadOnly && !partition.LacksInSyncReplicas)
+        {
+            var call = new Call<IReadOnlyList<long>?>(
+                (hosted, self, now) => hosted.Reconcile(self, request, now),
+                static _ => null
+            );
+            shard.Post(call);
+            known = await call.Task;
+        }
+        else if (await partition.ConfirmReadAsync() is not null)
+        {
+            known = request.ProducerIds;
+        }
+
+        return known is not null && await OutcomeScan.RunAsync(partition, _blocking, request.Logs) is { } found
+            ? new(partition.Id.TopicId, partition.Id.Partition, found, known)
+            : null;
+    }
 
     private Task<T[]> QueryAllShardsAsync<T>(Func<Call<T>> newCall) =>
         Task.WhenAll(

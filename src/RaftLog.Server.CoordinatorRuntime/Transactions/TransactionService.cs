@@ -4,6 +4,7 @@ using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Elections;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.Observability;
@@ -25,6 +26,7 @@ internal sealed class TransactionService : IDisposable
     private readonly Leadership _leadership;
     private readonly TimeProvider _time;
     private readonly BatchedCalls<AddPartitionsRow> _joins;
+    private readonly OrphanedTransactions _orphans;
 
     /// <param name="services">The coordinator dependencies.</param>
     /// <param name="groups">The group coordinator, which appends markers to <c>__consumer_offsets</c>.</param>
@@ -44,6 +46,8 @@ internal sealed class TransactionService : IDisposable
         _joins = new BatchedCalls<AddPartitionsRow>(services.Cluster.SelfId, peers, time, JoinLocallyAsync);
         Markers = new MarkerDelivery(services, groups, peers, time, metrics);
         Coordinator = new TransactionCoordinator(services, Markers, metrics);
+        Reconciler = new(services.Cluster, peers, time, Coordinator.ReconcileAsync);
+        _orphans = new(services, Reconciler, Markers, time);
         metrics.ReadFrom(Coordinator.SampleAsync);
     }
 
@@ -57,10 +61,13 @@ internal sealed class TransactionService : IDisposable
 
     internal MarkerDelivery Markers { get; }
 
+    internal TransactionReconciler Reconciler { get; }
+
     internal void Register(PeerCallDispatcher dispatcher)
     {
         _joins.Register(dispatcher);
         Markers.Register(dispatcher);
+        Reconciler.Register(dispatcher);
     }
 
     /// <summary>
@@ -111,7 +118,11 @@ internal sealed class TransactionService : IDisposable
         return ErrorCode.CoordinatorNotAvailable;
     }
 
-    public void Dispose() => Coordinator.Dispose();
+    public void Dispose()
+    {
+        _orphans.Dispose();
+        Coordinator.Dispose();
+    }
 
     /// <summary>
     /// Transactions store partitions by name. The coordinator must know the topic ids first, or it might send markers

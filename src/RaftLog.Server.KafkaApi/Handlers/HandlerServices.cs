@@ -3,6 +3,7 @@ using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Replication.Time;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Elections;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.CoordinatorRuntime.Groups;

@@ -10,6 +10,7 @@ using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.AdminApi.Serving;
 using RaftLog.Server.AdminApi.Status;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Elections;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Cluster.Node;
@@ -104,6 +105,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             metrics.Transactions
         );
         _transactions.Register(node.Calls);
+        member.Backup?.Transactions = _transactions.Reconciler;
         var shares = new ShareStateService(coordinators, _groups, node.Host.SuspectLocks, node.PeerCalls, node.Time);
         shares.Register(node.Calls);
         metrics.Shares.ReadFrom(() => ShareSamples.Of(node.Partitions, node.Calendar.GetUtcNow()));
@@ -111,7 +113,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         node.Calls.Register(PeerCallKind.ReadPartitionEnds, highWatermarks.HandleAsync);
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, highWatermarks));
         var handlers = Tuning.Handlers(
-            CreateHandlerServices(node, member.Metadata, coordinators, _groups, _transactions, shares, metrics, loggers)
+            CreateHandlerServices(node, member, coordinators, _groups, _transactions, shares, metrics, loggers)
         );
         metrics.KafkaNames?.ReadFrom(
             new LayoutSource(member.Metadata, handlers.Leadership, node.Options.Listeners[0].Name)
@@ -190,7 +192,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
 
     private HandlerServices CreateHandlerServices(
         BrokerNode node,
-        ClusterMetadata cluster,
+        ClusterMember member,
         CoordinatorServices coordinators,
         GroupCoordinator groups,
         TransactionService transactions,
@@ -200,18 +202,9 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     )
     {
         var requests = new RequestMetricsAdapter(metrics);
-        var time = node.Time;
+        var (cluster, time) = (member.Metadata, node.Time);
         var transfers = new LeadershipTransfers(cluster.SelfId, node.Partitions, node.PeerCalls, time);
-        var elections = new UncleanElections(
-            cluster,
-            node.Host.UncleanRecovery.Describe,
-            node.HasOpenedPartitions,
-            node.PeerCalls,
-            time,
-            loggers.CreateLogger("RaftLog.Server.Cluster")
-        );
         node.Calls.Register(PeerCallKind.TransferLeadership, transfers.HandleAsync);
-        node.Calls.Register(PeerCallKind.DescribeReplicas, elections.HandleAsync);
         var internalProducer = ServeInternalProducer(node, cluster, shares);
         var audit = CreateAudit(node, cluster, internalProducer, metrics, loggers);
         var authorizer = new AuditingAuthorizer(AuthorizerOf(node, cluster, metrics, loggers), audit);
@@ -237,7 +230,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Transfers = transfers,
             // _apiServices is not null: it is set before any client is served.
             ClusterStatus = (client, query) => StatusQueries.ServeAsync(_apiServices!, client, query),
-            UncleanElections = elections,
+            UncleanElections = ServeElections(node, member, transactions, loggers),
             Time = time,
             Calendar = node.Calendar,
             Random = node.Random,
@@ -501,4 +494,26 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
                 IdleTimeout = network.IdleTimeout,
             }
         );
+
+    private static UncleanElections ServeElections(
+        BrokerNode node,
+        ClusterMember member,
+        TransactionService transactions,
+        ILoggerFactory loggers
+    )
+    {
+        var (cluster, recovery, peers, time) = (member.Metadata, node.Host.UncleanRecovery, node.PeerCalls, node.Time);
+        var surveyor = new ReplicaSurveyor(cluster, recovery.Describe, node.HasOpenedPartitions, peers, time);
+        var assessor = new LossAssessor(
+            cluster,
+            recovery.DescribeTail,
+            transactions.Reconciler,
+            member.Backup?.Storage,
+            peers,
+            time
+        );
+        node.Calls.Register(PeerCallKind.DescribeReplicas, surveyor.HandleAsync);
+        assessor.Register(node.Calls);
+        return new(cluster, surveyor, assessor, time, loggers.CreateLogger("RaftLog.Server.Cluster"));
+    }
 }

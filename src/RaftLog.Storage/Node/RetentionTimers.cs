@@ -26,17 +26,7 @@ public readonly record struct RetentionTimers(
     public static RetentionTimers Load(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
-        ReadOnlySpan<byte> bytes;
-        try
-        {
-            bytes = AtomicFile.TryRead(disk, Path, Length);
-        }
-        catch (DiskException)
-        {
-            return default;
-        }
-
-        if (bytes.Length != Length || BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Crc32C.Compute(bytes[4..]))
+        if (!HintFile.TryRead(disk, Path, Length, out var bytes) || bytes.Length != Length)
             return default;
         return new RetentionTimers(
             BinaryPrimitives.ReadInt64LittleEndian(bytes[4..]),

@@ -20,7 +20,7 @@ public sealed class UncleanElectionTests
         SimulateAsync(async () =>
         {
             var cluster = await WithRecordsAsync(5);
-            await LoseAsync(cluster, 7, 8);
+            await cluster.LoseAsync(7, 8);
 
             await ElectSuccessfullyAsync(cluster);
 
@@ -48,7 +48,7 @@ public sealed class UncleanElectionTests
             await cluster.StartAsync(7);
             await cluster.CreateAsync(Orders.Topic, 7);
             await ProduceAsync(cluster, records: 5);
-            await LoseAsync(cluster, 7);
+            await cluster.LoseAsync(7);
             cluster.Wipe(7);
             if (isReplaced)
                 await cluster.StartAsync(7);
@@ -65,7 +65,7 @@ public sealed class UncleanElectionTests
         SimulateAsync(async () =>
         {
             var cluster = await WithRecordsAsync(5);
-            await LoseAsync(cluster, 7, 8);
+            await cluster.LoseAsync(7, 8);
             await ElectSuccessfullyAsync(cluster);
             Assert.Equal(5, await ProduceAsync(cluster, records: 2));
 
@@ -85,7 +85,7 @@ public sealed class UncleanElectionTests
             cluster.Kill(1);
             var old = cluster.DiskOf(1).Clone();
             await cluster.StartAsync(1);
-            await LoseAsync(cluster, 7, 8);
+            await cluster.LoseAsync(7, 8);
             await ElectSuccessfullyAsync(cluster);
             Assert.Equal(5, await ProduceAsync(cluster, records: 2));
             await cluster.StartAllAsync(7, 8);
@@ -104,7 +104,7 @@ public sealed class UncleanElectionTests
         SimulateAsync(async () =>
         {
             var cluster = await WithRecordsAsync(5);
-            await LoseAsync(cluster, 7, 8);
+            await cluster.LoseAsync(7, 8);
             await ElectSuccessfullyAsync(cluster);
             Assert.Equal(5, await ProduceAsync(cluster, records: 2));
             cluster.Kill(1);
@@ -133,8 +133,8 @@ public sealed class UncleanElectionTests
             var cluster = await WithRecordsAsync(1);
             await cluster[2]
                 .Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
-            await MoveAsync(cluster, new TopicPartition("__consumer_offsets", 4), 2, 7, 8);
-            await LoseAsync(cluster, 7, 8);
+            await cluster.MoveAsync(new TopicPartition("__consumer_offsets", 4), 2, 7, 8);
+            await cluster.LoseAsync(7, 8);
 
             var response = await AskAsync(
                 cluster,
@@ -165,7 +165,7 @@ public sealed class UncleanElectionTests
             await cluster.StartAllAsync(1, 2, 3);
             await cluster.CreateAsync(Orders.Topic, 1, 3);
             Assert.Equal(ErrorCode.ElectionNotNeeded, (await ElectAsync(cluster)).Error);
-            await LoseAsync(cluster, 3);
+            await cluster.LoseAsync(3);
 
             var (error, message) = await ElectAsync(cluster);
 
@@ -186,27 +186,6 @@ public sealed class UncleanElectionTests
             cluster[1].Node.Host.TryGet(Orders, out var replica) && replica.Status.HighWatermark.Value == count
         );
         return cluster;
-    }
-
-    private static async Task MoveAsync(ScenarioCluster cluster, TopicPartition name, params int[] brokers)
-    {
-        var moved = await cluster.DecideAsync(m =>
-            m.DecideReassign([new(name.Topic, name.Partition, [.. brokers])], true)
-        );
-        Assert.Equal(ErrorCode.None, moved[0].Error);
-        await EventuallyAsync(() =>
-            cluster.Image(2).TopicsByName[name.Topic].Partitions[name.Partition] is { HasTarget: false } partition
-            && partition.Assignment.Select(static r => r.Node.Value).SequenceEqual(brokers)
-        );
-    }
-
-    /// <summary>Kills brokers, and waits until the controller has noticed.</summary>
-    private static async Task LoseAsync(ScenarioCluster cluster, params int[] brokers)
-    {
-        cluster.Kill(brokers);
-        await EventuallyAsync(() =>
-            cluster.Brokers.All(b => brokers.All(id => b.Member.Metadata.Image.Brokers[id].IsFenced))
-        );
     }
 
     private static async Task ElectSuccessfullyAsync(ScenarioCluster cluster)

@@ -12,7 +12,8 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 /// surviving log (ADR 0013).
 /// </summary>
 /// <param name="survey">The state of the replica logs on the live brokers.</param>
-internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
+/// <param name="isNamed">False omits the partitions that have a leader, and elects no empty replica.</param>
+internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey, bool isNamed)
 {
     private readonly ILookup<RaftGroupId, ReplicaLog> _logs = survey.Logs.ToLookup(static log => log.Group);
     private readonly Dictionary<
@@ -22,42 +23,41 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
 
     private bool IsSupportedByAllBrokers => image.FormatLevel >= ClusterFeatures.UncleanElectionLevel;
 
-    /// <param name="partitions">
-    /// The partitions, or null for all. With null, partitions that have a leader are omitted from the response.
-    /// </param>
-    public Decision<ImmutableArray<ElectionResult>> Decide(ImmutableArray<(string Topic, int Partition)>? partitions)
+    public Decision<ImmutableArray<ElectionResult>> Decide(ImmutableArray<(string Topic, int Partition)> partitions)
     {
-        var results = partitions is { } named
-            ?
-            [
-                .. named.Select(row =>
+        var results = partitions
+            .Distinct()
+            .ToDictionary(
+                static row => row,
+                row =>
                     LeaderElection.Find(image, row.Topic, row.Partition, out var topic)
-                    ?? DecidePartition(topic!, topic!.Partitions[row.Partition], isNamed: true)
-                ),
+                    ?? DecidePartition(topic!, topic!.Partitions[row.Partition])
+            );
+        return new(
+            Records(),
+            [
+                .. partitions
+                    .Select(row => results[row])
+                    .Where(result =>
+                        isNamed
+                        || result.Error is not (ErrorCode.ElectionNotNeeded or ErrorCode.UnknownTopicOrPartition)
+                    ),
             ]
-            : image
-                .TopicsByName.Values.SelectMany(topic =>
-                    topic.Partitions.Select(partition => DecidePartition(topic, partition, isNamed: false))
-                )
-                .Where(static result => result.Error != ErrorCode.ElectionNotNeeded)
-                .ToImmutableArray();
-        return new(Records(), results);
+        );
     }
 
-    private ElectionResult DecidePartition(TopicImage topic, PartitionImage partition, bool isNamed)
+    private ElectionResult DecidePartition(TopicImage topic, PartitionImage partition)
     {
         var group = topic.GroupOf(partition.Index);
-        if (_chosen.TryGetValue(group, out var chosen))
-            return Elected(chosen.Survivor);
         var logs = _logs[group].ToList();
         if (logs.Exists(static log => log.IsLeader) || (!IsSupportedByAllBrokers && HasReportedLeader(partition)))
-            return Reject(ErrorCode.ElectionNotNeeded, LeaderElection.NotNeeded);
+            return Reject(LeaderElection.NotNeeded, ErrorCode.ElectionNotNeeded);
+        if (image.CheckFormatLevel(ClusterFeatures.UncleanElectionLevel, "An unclean election") is { } tooEarly)
+            return Reject(tooEarly);
         if (FindBlocker(partition, logs) is { } blocker)
-            return Reject(ErrorCode.EligibleLeadersNotAvailable, blocker);
-        var best = BestOf(logs);
-        if (best is null)
+            return Postpone(blocker);
+        if (BestOf(logs) is not { } best)
             return Reject(
-                ErrorCode.EligibleLeadersNotAvailable,
                 "Eligible topic partition leaders are not available: no live broker has an intact log for the partition."
             );
 
@@ -65,52 +65,61 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         // partition, even if the volume returns.
         if (!isNamed && best.LastIndex == LogIndex.Zero && partition.State.IsReported)
             return Reject(
-                ErrorCode.EligibleLeadersNotAvailable,
-                "Only empty replicas are available: start a broker with its original data directory, or name the partition to discard all its records."
+                "Only empty replicas are available: start a broker with its original data directory, "
+                    + (
+                        image.Backup is null || topic.IsInternal
+                            ? ""
+                            : $"restore the backup with 'raftlog topic restore {topic.Name} --replace --accept {topic.Name}-{partition.Index}', "
+                    )
+                    + "or name the partition to discard all its records."
             );
 
         // Exclude voters that are refilling a lost log, because a broker of release 0.1.0 does not count their votes.
         // Wrongly predicting that an ordinary election can succeed would keep the partition offline permanently.
         if (ElectionForecast.CanElectLeader(logs.FindAll(static log => !log.IsRefilling), partition.State))
-            return Reject(
-                ErrorCode.EligibleLeadersNotAvailable,
+            return Postpone(
                 "A majority of the partition's voters is available and can elect a leader without data loss."
             );
+        var loss = survey.Losses is null ? new(best) : survey.Losses.GetValueOrDefault(group);
+        if (
+            loss is null
+            || (loss.Log.Replica, loss.Log.LastTerm, loss.Log.LastIndex)
+                != (best.Replica, best.LastTerm, best.LastIndex)
+        )
+            return Postpone("The partition's replicas changed during the election: retry if it is still offline.");
+        if (loss.Objection is { } objection)
+            return Reject(objection, ErrorCode.PolicyViolation);
         var highest = Math.Max(partition.LeaderEpoch.Value, logs.Max(static log => log.Term.Value));
 
         // The 32-bit leader epoch allows about two thousand unclean elections per partition.
-        if (highest > int.MaxValue - (2 * Term.UncleanElectionStep))
-            return Reject(
-                ErrorCode.EligibleLeadersNotAvailable,
-                "The partition has too few leader epochs left for an unclean election."
-            );
-        var survivor = new PartitionSurvivor(
-            best.Replica,
-            new Term(highest + Term.UncleanElectionStep),
-            best.End,
-            logs.Where(static log => !log.IsCorrupt).Select(static log => log.End).Aggregate(Offset.Max)
-        );
-        var branchId = NextBranchId(topic.BranchOf(partition.Index), survivor.Epoch);
-        var branch = topic.Fork(partition.Index, branchId, best.LastTerm, best.End);
-        _chosen.Add(group, (partition, survivor, best.LastIndex, branch));
-        return Elected(survivor);
+        return highest > int.MaxValue - (2 * Term.UncleanElectionStep)
+            ? Reject("The partition has too few leader epochs left for an unclean election.")
+            : Elect(topic, partition, loss, new Term(highest + Term.UncleanElectionStep));
 
-        ElectionResult Elected(PartitionSurvivor elected) =>
-            new(topic.Name, partition.Index, Message: DescribeLoss(topic.Name, elected.End), Survivor: elected);
+        ElectionResult Reject(string message, ErrorCode error = ErrorCode.EligibleLeadersNotAvailable) =>
+            new(topic.Name, partition.Index, error, message);
 
-        ElectionResult Reject(ErrorCode error, string message) => new(topic.Name, partition.Index, error, message);
+        ElectionResult Postpone(string message) => Reject(message) with { IsTransient = true };
     }
 
-    private static string DescribeLoss(string topic, Offset end) =>
-        $"Records starting at offset {end} may be lost. "
-        + topic switch
+    private ElectionResult Elect(TopicImage topic, PartitionImage partition, ElectionLoss loss, Term epoch)
+    {
+        var best = loss.Log;
+        var knownEnd = _logs[best.Group].Where(static log => !log.IsCorrupt).Max(static log => log.End);
+        var survivor = new PartitionSurvivor(best.Replica, epoch, loss.SharedEnd, knownEnd) { Markers = loss.Outcomes };
+        var branchId = NextBranchId(topic.BranchOf(partition.Index), epoch);
+        var branch = topic.Fork(partition.Index, branchId, best.LastTerm, survivor.End);
+        if (survivor.End < best.End && !partition.LeaderEpoch.IsInOtherHistoryThan(best.LastTerm))
+            branch = branch with { Tail = (best.LastTerm.Value, best.End.Value) };
+        _chosen.Add(best.Group, (partition, survivor, best.LastIndex, branch));
+        var consequences = loss.DescribeConsequences(topic.Name);
+        var message = $"Records starting at offset {survivor.End} may be lost. {consequences}".TrimEnd();
+        return new(topic.Name, partition.Index, Message: message, Survivor: survivor)
         {
-            TopicNames.ConsumerOffsets =>
-                "A group whose first commits are among them follows auto.offset.reset, and can skip records.",
-            TopicNames.TransactionState =>
-                "Its transactional producers must restart. A transaction that began among those records hangs: find it with 'raftlog txn list --topic TOPIC'.",
-            _ => "Transactions that are open at that offset are aborted, with their earlier records.",
+            Log = best,
+            Consequences = consequences,
         };
+    }
 
     /// <summary>Derives an id, because decisions are deterministic. A branch has one election per epoch.</summary>
     private static Guid NextBranchId(Branch parent, Term epoch) =>
@@ -119,9 +128,6 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
     /// <summary>Returns the reason the best log cannot be determined yet, or null.</summary>
     private string? FindBlocker(PartitionImage partition, List<ReplicaLog> logs)
     {
-        if (image.CheckFormatLevel(ClusterFeatures.UncleanElectionLevel, "An unclean election") is { } tooEarly)
-            return tooEarly;
-
         var unresponsive = survey.Unresponsive.Where(node => partition.HasReplicaOn(new NodeId(node))).ToList();
         if (unresponsive.Count > 0)
             return $"Brokers {string.Join(", ", unresponsive)} are alive but have not reported their log positions: retry, or stop them if losing their records is acceptable.";

@@ -27,6 +27,8 @@ internal sealed partial class BranchesLayout
                 .. branch.Points.Select(static each => new Point { Branch = each.Branch, SharedEnd = each.SharedEnd }),
             ],
             UnknownSharedEnd = branch.UnknownSharedEnd,
+            TailEpoch = branch.Tail?.LeaderEpoch ?? 0,
+            TailEnd = branch.Tail?.End ?? 0,
         };
 
     private static Branch BranchOf(Row row) =>
@@ -35,7 +37,10 @@ internal sealed partial class BranchesLayout
             row.Start,
             [.. row.Points.Select(static each => new BranchPoint(each.Branch, each.SharedEnd))],
             row.UnknownSharedEnd
-        );
+        )
+        {
+            Tail = row.TailEnd > 0 ? (row.TailEpoch, row.TailEnd) : null,
+        };
 
     internal sealed partial class Row
     {
@@ -50,6 +55,12 @@ internal sealed partial class BranchesLayout
         public partial List<Point> Points { get; set; }
 
         public partial long UnknownSharedEnd { get; set; }
+
+        [Field("0+", Tag = 0)]
+        public partial int TailEpoch { get; set; }
+
+        [Field("0+", Tag = 1)]
+        public partial long TailEnd { get; set; }
     }
 
     internal sealed partial class Point

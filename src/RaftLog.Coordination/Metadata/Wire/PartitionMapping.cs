@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
+using RaftLog.Records;
 
 namespace RaftLog.Coordination.Metadata.Wire;
 
@@ -84,6 +85,7 @@ internal static class PartitionMapping
                     Epoch = row.Survivor.Epoch.Value,
                     End = row.Survivor.End.Value,
                     KnownEnd = row.Survivor.KnownEnd.Value,
+                    Markers = [.. row.Survivor.Markers.Select(static each => ToLayout(each.Key, each.Value))],
                 }),
             ],
         };
@@ -158,9 +160,33 @@ internal static class PartitionMapping
                     new Offset(row.End),
                     new Offset(row.KnownEnd)
                 );
+                survivor = survivor with { Markers = survivor.Markers.SetItems(row.Markers.Select(FromLayout)) };
                 return new SurvivorRow(new RaftGroupId(row.TopicId, row.Partition), survivor);
             }),
         ]);
+
+    private static SurvivorsLayout.Marker ToLayout(Offset first, TransactionMarker marker) =>
+        new()
+        {
+            FirstOffset = first.Value,
+            Commits = marker.Type == ControlRecordType.Commit,
+            ProducerId = marker.ProducerId,
+            ProducerEpoch = marker.ProducerEpoch,
+            CoordinatorEpoch = marker.CoordinatorEpoch,
+            TimestampMs = marker.TimestampMs,
+        };
+
+    private static KeyValuePair<Offset, TransactionMarker> FromLayout(SurvivorsLayout.Marker row) =>
+        new(
+            new(row.FirstOffset),
+            new(
+                row.Commits ? ControlRecordType.Commit : ControlRecordType.Abort,
+                row.ProducerId,
+                row.ProducerEpoch,
+                row.CoordinatorEpoch,
+                row.TimestampMs
+            )
+        );
 
     private static RaftGroupId GroupOf(List<Guid> topics, int topic, int partition)
     {

@@ -273,6 +273,24 @@ internal sealed partial class SurvivorsLayout
         public partial long End { get; set; }
 
         public partial long KnownEnd { get; set; }
+
+        [Field("0+", Tag = 0)]
+        public partial List<Marker> Markers { get; set; }
+    }
+
+    internal sealed partial class Marker
+    {
+        public partial long FirstOffset { get; set; }
+
+        public partial bool Commits { get; set; }
+
+        public partial long ProducerId { get; set; }
+
+        public partial short ProducerEpoch { get; set; }
+
+        public partial int CoordinatorEpoch { get; set; }
+
+        public partial long TimestampMs { get; set; }
     }
 }
 

@@ -5,6 +5,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Elections;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Security.Authorization;
 
@@ -41,7 +42,13 @@ internal sealed class ElectLeadersHandler(
             : null;
         var results =
             type == ElectionType.Unclean
-                ? await uncleanElections.ElectAsync(requested, RequestTimeout.Of(request.TimeoutMs))
+                ? await uncleanElections.ElectAsync(
+                    new(requested, RequestTimeout.Of(request.TimeoutMs))
+                    {
+                        IsForced = request.IsForced,
+                        IsInternalOnly = request.IsInternalOnly,
+                    }
+                )
                 : await writer.DecideAsync(
                     machine => machine.DecideElectLeaders(requested, group => LeaderOf(machine.Image, group)),
                     request.TimeoutMs

@@ -176,8 +176,14 @@ public class MetadataMachinePropertyTests
             case 15:
                 controller.Run(
                     machine.DecideUncleanElection(
-                        null,
-                        new([.. Logs(controller, step)], step[5] % 4 == 0 ? [node.Value] : [])
+                        [
+                            .. machine.Image.TopicsByName.Values.SelectMany(
+                                static t => t.Partitions,
+                                static (t, p) => (t.Name, p.Index)
+                            ),
+                        ],
+                        new([.. Logs(controller, step)], step[5] % 4 == 0 ? [node.Value] : []),
+                        isNamed: false
                     )
                 );
                 break;

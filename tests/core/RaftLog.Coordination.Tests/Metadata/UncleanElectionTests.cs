@@ -99,7 +99,7 @@ public class UncleanElectionTests
     {
         var empty = Log(4, lastTerm: 0, lastIndex: 0, end: 0);
 
-        var all = _controller.Machine.DecideUncleanElection(null, new([empty], []));
+        var all = _controller.Machine.DecideUncleanElection([("t", 0)], new([empty], []), isNamed: false);
 
         Assert.Empty(all.Records);
         Assert.StartsWith("Only empty replicas", Assert.Single(all.Result).Message, StringComparison.Ordinal);
@@ -129,7 +129,7 @@ public class UncleanElectionTests
             named.Result[0].Message
         );
         Assert.Empty(named.Records);
-        Assert.Empty(_controller.Machine.DecideUncleanElection(null, survey).Result);
+        Assert.Empty(_controller.Machine.DecideUncleanElection([("t", 0)], survey, isNamed: false).Result);
     }
 
     [Fact]

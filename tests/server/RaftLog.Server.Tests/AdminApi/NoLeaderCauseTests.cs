@@ -7,6 +7,7 @@ using RaftLog.Server.AdminApi.Explain;
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Elections;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

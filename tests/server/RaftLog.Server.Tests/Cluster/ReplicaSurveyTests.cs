@@ -1,9 +1,8 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
-using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Elections;
 
 namespace RaftLog.Server.Tests.Cluster;
 
@@ -34,16 +33,16 @@ public class ReplicaSurveyTests
                     ? Task.FromResult(ReplicaLogsCodec.EncodeResponse([]))
                     : throw new PeerCallException(error)
         );
-        var elections = new UncleanElections(
+        var surveyor = new ReplicaSurveyor(
             cluster,
             static (_, _, _) => [],
             static () => true,
             peers,
-            TimeProvider.System,
-            NullLogger.Instance
+            TimeProvider.System
         );
 
-        var results = await elections.ElectAsync([("orders", 0)], TimeSpan.FromSeconds(30));
+        var survey = await surveyor.SurveyAsync([("orders", 0)]);
+        var results = await cluster.DecideAsync(machine => machine.DecideUncleanElection([("orders", 0)], survey), Ct);
 
         Assert.Contains(expected, Assert.Single(results).Message, StringComparison.Ordinal);
     }

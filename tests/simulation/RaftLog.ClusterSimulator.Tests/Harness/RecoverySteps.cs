@@ -92,4 +92,25 @@ internal static class RecoverySteps
             TopicPartitions = [new() { Topic = topic, Partitions = [0] }],
             TimeoutMs = 20_000,
         };
+
+    internal static async Task MoveAsync(this ScenarioCluster cluster, TopicPartition name, params int[] brokers)
+    {
+        var moved = await cluster.DecideAsync(m =>
+            m.DecideReassign([new(name.Topic, name.Partition, [.. brokers])], true)
+        );
+        Assert.Equal(ErrorCode.None, moved[0].Error);
+        await EventuallyAsync(() =>
+            cluster.Image(2).TopicsByName[name.Topic].Partitions[name.Partition] is { HasTarget: false } partition
+            && partition.Assignment.Select(static r => r.Node.Value).SequenceEqual(brokers)
+        );
+    }
+
+    /// <summary>Kills brokers, and waits until the controller has noticed.</summary>
+    internal static async Task LoseAsync(this ScenarioCluster cluster, params int[] brokers)
+    {
+        cluster.Kill(brokers);
+        await EventuallyAsync(() =>
+            cluster.Brokers.All(b => brokers.All(id => b.Member.Metadata.Image.Brokers[id].IsFenced))
+        );
+    }
 }

@@ -1,4 +1,5 @@
 using RaftLog.ClusterSimulator.Brokers;
+using RaftLog.ClusterSimulator.Clients;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
@@ -85,6 +86,19 @@ internal sealed class ScenarioCluster
     internal void Wipe(int id) => _cluster[id].ReplaceDisk();
 
     internal void Mount(int id, SimulatedDisk disk) => _cluster[id].ReplaceDisk(disk);
+
+    /// <summary>Starts a client that finds leaders and coordinators, and retries.</summary>
+    internal KafkaClient NewClient(string name) => new(_cluster, name);
+
+    /// <summary>Delays the messages between a broker and some others.</summary>
+    internal void CutOff(int id, int[] others, TimeSpan duration)
+    {
+        foreach (var other in others)
+        {
+            _cluster.Network.Stall(id, other, duration);
+            _cluster.Network.Stall(other, id, duration);
+        }
+    }
 
     internal long NewProducerId() => ++_lastProducerId;
 

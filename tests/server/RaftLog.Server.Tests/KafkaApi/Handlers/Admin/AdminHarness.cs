@@ -14,6 +14,7 @@ using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Time;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Elections;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.CoordinatorRuntime;
@@ -92,9 +93,15 @@ internal sealed class AdminHarness
             Transfers = Transfers,
             UncleanElections = new UncleanElections(
                 Cluster,
-                static (_, _, _) => [],
-                static () => true,
-                new NoPeerCalls(),
+                new(Cluster, static (_, _, _) => [], static () => true, new NoPeerCalls(), Time),
+                new(
+                    Cluster,
+                    static (_, _, _) => null,
+                    _transactions.Reconciler,
+                    storage: null,
+                    new NoPeerCalls(),
+                    Time
+                ),
                 Time,
                 NullLogger.Instance
             ),

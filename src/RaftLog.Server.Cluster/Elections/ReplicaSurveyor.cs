@@ -1,16 +1,13 @@
-using System.Collections.Immutable;
-using Microsoft.Extensions.Logging;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
-using RaftLog.Protocol;
 using RaftLog.Raft;
 using RaftLog.Replication.Hosting;
 using RaftLog.Replication.Replicas;
 using RaftLog.Server.Cluster.Network;
 
-namespace RaftLog.Server.Cluster;
+namespace RaftLog.Server.Cluster.Elections;
 
 /// <summary>
 /// Describes this broker's replicas of a partition (<see cref="UncleanRecovery.Describe"/>). May block.
@@ -21,22 +18,18 @@ internal delegate IReadOnlyList<ReplicaDescription> ReplicaFinder(
     Term survivedIn
 );
 
-/// <summary>
-/// Recovers partitions that have permanently lost their majority from the best surviving log (ADR 0013). Surveys the
-/// replicas, logs the possible data loss, runs the controller's decision and waits for the new leaders.
-/// </summary>
+/// <summary>Asks the brokers for the log positions of their replicas, and responds to that call.</summary>
 /// <param name="find">Describes the local replicas.</param>
 /// <param name="hasOpenedPartitions">
 /// False while this broker is starting, when its intact replicas would seem missing or corrupt.
 /// </param>
 /// <param name="peers">The inter-broker RPC client.</param>
-internal sealed class UncleanElections(
+internal sealed class ReplicaSurveyor(
     IClusterMetadata cluster,
     ReplicaFinder find,
     Func<bool> hasOpenedPartitions,
     IPeerCalls peers,
-    TimeProvider time,
-    ILogger logger
+    TimeProvider time
 )
 {
     /// <summary>A broker that supports this format level describes no replicas before it has opened them.</summary>
@@ -47,58 +40,6 @@ internal sealed class UncleanElections(
     /// must open a log first.
     /// </summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
-
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
-
-    /// <summary>Runs unclean elections. Controller only.</summary>
-    /// <param name="requested">The partitions, or null for all leaderless partitions.</param>
-    /// <param name="timeout">The request timeout.</param>
-    /// <exception cref="MetadataUnavailableException">This broker is no longer the controller.</exception>
-    /// <exception cref="TimeoutException">The timeout expired before the decision was committed.</exception>
-    internal async Task<ImmutableArray<ElectionResult>> ElectAsync(
-        ImmutableArray<(string Topic, int Partition)>? requested,
-        TimeSpan timeout
-    )
-    {
-        // Start the timer first: the survey counts toward the timeout.
-        var limit = Task.Delay(timeout, time);
-        var replaced = requested is { } named
-            ? await cluster
-                .DecideAsync(machine => machine.DecideReplaceUnregisteredSoleReplicas(named), CancellationToken.None)
-                .WaitAsync(timeout, time)
-            : [];
-        var survey = await SurveyAsync(cluster.Image, requested);
-        while (
-            replaced.Except(survey.Logs.Where(static log => !log.IsCorrupt).Select(static log => log.Group)).Any()
-            && !limit.IsCompleted
-        )
-        {
-            await Task.Delay(PollInterval, time);
-            survey = await SurveyAsync(cluster.Image, requested);
-        }
-
-        var decided = cluster.DecideAsync(
-            machine =>
-            {
-                var decision = machine.DecideUncleanElection(requested, survey);
-                foreach (var result in decision.Result)
-                    LogElection(result);
-                return decision;
-            },
-            CancellationToken.None
-        );
-        if (await Task.WhenAny(decided, limit) != decided)
-            throw new TimeoutException();
-        var results = await decided;
-        while (results.Any(result => !HasLeader(result)))
-        {
-            if (limit.IsCompleted)
-                return [.. results.Select(result => HasLeader(result) ? result : AsTimedOut(result))];
-            await Task.Delay(PollInterval, time);
-        }
-
-        return results;
-    }
 
     /// <summary>Handles the <see cref="PeerCall"/> from another broker.</summary>
     internal async ValueTask<ReadOnlyMemory<byte>> HandleAsync(
@@ -111,46 +52,14 @@ internal sealed class UncleanElections(
         return ReplicaLogsCodec.EncodeResponse(await DescribeLocalReplicasAsync(cluster.Image, groups));
     }
 
-    /// <summary>
-    /// Logs the possible data loss before the decision is proposed, so that it is recorded whatever the outcome.
-    /// </summary>
-    private void LogElection(ElectionResult result)
+    internal async Task<ReplicaSurvey> SurveyAsync(IEnumerable<(string Topic, int Partition)> names)
     {
-        if (result.Survivor is not { } survivor)
-            return;
-        var others =
-            survivor.KnownEnd > survivor.End
-                ? $"other replicas that responded had records up to offset {survivor.KnownEnd.Value - 1}"
-                : "no other replica that responded had more records";
-        Log.GoesOnFromSurvivor(
-            logger,
-            result.Topic,
-            result.Partition,
-            survivor.Replica.Node.Value,
-            survivor.Epoch.Value,
-            survivor.End.Value,
-            others
-        );
-    }
-
-    private async Task<ReplicaSurvey> SurveyAsync(
-        MetadataImage image,
-        ImmutableArray<(string Topic, int Partition)>? requested
-    )
-    {
-        var names = requested is { } some
-            ? some.GroupBy(static row => row.Topic)
-                .ToDictionary(
-                    static rows => rows.Key,
-                    static rows => rows.Select(static row => row.Partition).ToHashSet()
-                )
-            : null;
+        var image = cluster.Image;
         var partitions = (
-            from topic in image.TopicsByName.Values
-            where names is null || names.ContainsKey(topic.Name)
-            from partition in topic.Partitions
-            where names is null || names[topic.Name].Contains(partition.Index)
-            select (Group: topic.GroupOf(partition.Index), Partition: partition)
+            from name in names.Distinct()
+            let topic = image.TopicsByName.GetValueOrDefault(name.Topic)
+            where topic?.Partitions.ElementAtOrDefault(name.Partition) is not null
+            select (Group: topic.GroupOf(name.Partition), Partition: topic.Partitions[name.Partition])
         ).ToList();
 
         var responses = await Task.WhenAll(
@@ -261,20 +170,4 @@ internal sealed class UncleanElections(
         };
 
     private static ReplicaIdentity Identity(Member member) => new(member.Node, member.ReplicaUuid);
-
-    /// <summary>
-    /// True once the surviving replica has reported that it leads, or if there is nothing to wait for.
-    /// </summary>
-    private bool HasLeader(ElectionResult result) =>
-        result.Survivor is not { } survivor
-        || !cluster.Image.TryGetTopic(result.Topic, out var topic)
-        || topic.Partitions[result.Partition].LeaderEpoch > survivor.Epoch;
-
-    private static ElectionResult AsTimedOut(ElectionResult result) =>
-        result with
-        {
-            Error = ErrorCode.RequestTimedOut,
-            Message =
-                $"Broker {result.Survivor!.Replica.Node} was elected but has not become the leader yet. See that broker's log for the reason.",
-        };
 }

@@ -4,7 +4,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 
-namespace RaftLog.Server.Cluster;
+namespace RaftLog.Server.Cluster.Elections;
 
 /// <summary>
 /// Encodes and decodes the DescribeReplicas RPC. Big-endian:

@@ -1,0 +1,60 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Replication.Tiering;
+using RaftLog.Storage.Objects;
+
+namespace RaftLog.Server.Cluster.Elections;
+
+/// <summary>Finds out whether an unclean election would lose records that the backup has.</summary>
+internal sealed class BackupComparison(RemoteStorage storage, MetadataImage image, TimeProvider time)
+{
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(8);
+
+    /// <summary>The first error, which spares the other partitions their timeouts.</summary>
+    private string? _storeError;
+
+    /// <summary>Returns the reason to stop, with the next step; null if the backup has nothing more.</summary>
+    internal async Task<string?> FindObjectionAsync(ReplicaLog survivor)
+    {
+        // A coordinator's partition cannot be restored alone, and groups only repeat the records of lost commits.
+        if (
+            image.Backup is not { } backup
+            || !image.TryGetTopic(survivor.Group.TopicId, out var topic)
+            || topic.Name is TopicNames.ConsumerOffsets or TopicNames.TransactionState
+        )
+            return null;
+        try
+        {
+            if (_storeError is null)
+                return await CompareAsync(backup, topic, survivor).WaitAsync(ReadTimeout, time);
+        }
+        catch (Exception e) when (e is ObjectStoreException or TimeoutException)
+        {
+            _storeError = Phrases.WithPeriod(e.Message);
+        }
+
+        return $"The backup may have more records than the best replica, and cannot be read: {_storeError} Repair the object store, or add --force to elect without this check.";
+    }
+
+    /// <summary>After a metadata recovery, a partition without a leader is only in the previous folder.</summary>
+    private async Task<string?> CompareAsync(BackupImage backup, TopicImage topic, ReplicaLog survivor)
+    {
+        foreach (var folder in new[] { backup.Id, backup.PreviousId }.OfType<string>())
+        {
+            if (await new RestorePoints(storage, folder, survivor.Group).FindAtAsync(long.MaxValue) is not { } stored)
+                continue;
+            var index = survivor.Group.Partition;
+            var wasAbandoned = stored.Term < topic.Partitions[index].Survivor?.Epoch;
+            if (wasAbandoned || stored.EndOffset <= survivor.End || stored.EndOffset <= stored.StartOffset)
+                return null;
+            var restore =
+                topic.IsInternal
+                    ? $"To save them, restore backup {folder} into a scratch cluster. Then elect with --force, and copy the lost schemas with 'raftlog schema import'."
+                : folder == backup.Id
+                    ? $"Restore them instead: 'raftlog topic restore {topic.Name} --replace --accept {topic.Name}-{index}'. To elect without them, add --force."
+                : $"Save them first: 'raftlog topic restore {topic.Name} --from {folder} --as {topic.Name}-backup'. Then elect with --force.";
+            return $"The election would lose offsets {survivor.End} to {stored.EndOffset - 1}, which the backup has. {restore}";
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,328 @@
+using RaftLog.Admin.Models;
+using RaftLog.ClusterSimulator.Claims;
+using RaftLog.ClusterSimulator.Clients;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Storage.Objects;
+
+namespace RaftLog.ClusterSimulator.Tests;
+
+/// <summary>
+/// The transactions and records that an unclean election keeps (ADR 0013, ADR 0048). Brokers 4 and 5 are lost, and
+/// broker 3 survives.
+/// </summary>
+public sealed class ElectionLossTests
+{
+    private static readonly TopicPartition Output = new("out", 0);
+    private static readonly TopicPartition Coordinator = new(TopicNames.TransactionState, 0);
+    private static readonly int[] Doomed = [3, 4, 5];
+    private static readonly int[] Safe = [1, 2, 3];
+
+    private readonly MemoryObjectStore _store = new();
+    private bool _hasBucket;
+
+    private ScenarioCluster Cluster => field ??= new(seeds: 3);
+
+    private AdminApiClient Api => field ??= new(Cluster.NewClient("operator"));
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_commit_during_the_outage_becomes_visible(bool isV2) =>
+        SimulateAsync(async () =>
+        {
+            var producer = await StartAsync(Doomed, Safe, isV2);
+            Assert.True(await RunAsync(producer, "a", commits: true, () => Cluster.LoseAsync(4, 5)));
+
+            var result = await ElectAsync(Output);
+
+            Assert.Equal(["a"], await ReadAsync());
+            Assert.EndsWith(
+                "committed transactions that may lack records: billing.",
+                result.ErrorMessage,
+                StringComparison.Ordinal
+            );
+        });
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public Task A_lost_marker_is_restored_although_the_next_transaction_has_the_opposite_outcome(
+        bool isV2,
+        bool commits
+    ) =>
+        SimulateAsync(async () =>
+        {
+            var producer = await StartAsync(Doomed, Safe, isV2);
+            await RunAsync(producer, "earlier", !commits);
+            await RunAsync(producer, "open", commits, () => Cluster.StopAsync(3));
+            await RunAsync(producer, "lost", !commits, () => Cluster.LoseAsync(4, 5));
+            await StartBrokerAsync(3);
+
+            await ElectAsync(Output);
+
+            Assert.Equal([commits ? "open" : "earlier"], await ReadAsync());
+        });
+
+    [Fact]
+    public Task An_election_waits_for_the_coordinator_of_an_open_transaction() =>
+        SimulateAsync(async () =>
+        {
+            var producer = await StartAsync(Doomed, Doomed, isV2: false);
+            await HoldOpenAsync(producer);
+            await Cluster.LoseAsync(4, 5);
+
+            var alone = await ElectAsync(Output, ErrorCode.PolicyViolation);
+            var all = await ElectAsync(Output, alter: static request => request.TopicPartitions = null);
+
+            Assert.Contains($"unavailable: {Coordinator}.", alone.ErrorMessage, StringComparison.Ordinal);
+            Assert.EndsWith("are aborted: billing.", all.ErrorMessage, StringComparison.Ordinal);
+            Assert.Empty(await ReadAsync());
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_transaction_that_its_coordinator_has_lost_is_aborted_but_a_slow_new_one_is_not(bool isV2) =>
+        SimulateAsync(async () =>
+        {
+            var producer = await StartAsync(Safe, Doomed, isV2);
+            await Cluster.StopAsync(3);
+            await HoldOpenAsync(producer);
+            await Cluster.LoseAsync(4, 5);
+            await StartBrokerAsync(3);
+
+            await ElectAsync(Coordinator);
+            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
+
+            Assert.True(
+                await RunAsync(NewProducer(isV2), "slow", commits: true, () =>
+                    CurrentWorld.DelayAsync(TimeSpan.FromSeconds(15))
+                )
+            );
+            Assert.Equal(["slow"], await ReadAsync());
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task The_loss_begins_at_the_uncommitted_tail_of_a_deposed_leader(bool crashes) =>
+        SimulateAsync(async () =>
+        {
+            await StartAsync(Doomed, Safe, isV2: true);
+            await Cluster.ProduceAsync(Output.Topic);
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(10));
+            Cluster.CutOff(3, [4, 5], WaitTimeout);
+            using var client = Cluster[3].Connect();
+            Assert.NotEqual(
+                ErrorCode.None,
+                (await client.ProduceAsync(Output.Topic, BatchOf("uncommitted"))).ErrorCode
+            );
+            Assert.Equal(1, await Cluster.ProduceAsync(Output.Topic));
+            await Cluster.LoseAsync(4, 5);
+            if (crashes)
+            {
+                Cluster.Kill(3);
+                await StartBrokerAsync(3);
+            }
+
+            var result = await ElectAsync(Output);
+
+            Assert.Equal("Records starting at offset 1 may be lost.", result.ErrorMessage);
+            Assert.Equal(["value", "uncommitted"], await ReadAsync());
+            Assert.Equal(2, Cluster.Image(3).TopicsByName[Output.Topic].BranchOf(0).Tail?.End);
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task An_election_stops_if_the_backup_has_more_records_and_its_advice_restores_them(bool isAll) =>
+        SimulateAsync(async () =>
+        {
+            var backup = await LoseBackedUpRecordAsync();
+
+            var result = await ElectAsync(Output, ErrorCode.PolicyViolation, request =>
+                request.TopicPartitions = isAll ? null : request.TopicPartitions
+            );
+
+            Assert.Contains(
+                "offsets 1 to 1, which the backup has. Restore them instead: 'raftlog topic restore out --replace --accept out-0'",
+                result.ErrorMessage,
+                StringComparison.Ordinal
+            );
+            await RestoreAsync(backup, new(Output.Topic, Replace: true, Accept: [$"{Output}"]));
+            Assert.Equal(["shared", "backed up"], await ReadAsync());
+        });
+
+    [Fact]
+    public Task A_forced_election_leaves_the_lost_records_in_the_backup() =>
+        SimulateAsync(async () =>
+        {
+            var backup = await LoseBackedUpRecordAsync();
+            var beforeMs = Clock.GetUtcNow().ToUnixTimeMilliseconds();
+
+            await ElectAsync(Output, alter: static request => request.IsForced = true);
+            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
+            await Cluster.ProduceAsync(Output.Topic, "new");
+            await BackUpAsync();
+
+            Assert.Equal(["shared", "new"], await ReadAsync());
+            await RestoreAsync(backup, new(Output.Topic, Before: beforeMs, Replace: true));
+            Assert.Equal(["shared", "backed up"], await ReadAsync());
+        });
+
+    [Fact]
+    public Task A_replacement_names_the_committed_transactions_that_it_drops() =>
+        SimulateAsync(async () =>
+        {
+            _hasBucket = true;
+            var producer = await StartAsync(Doomed, Safe, isV2: true);
+            await Cluster.ProduceAsync(Output.Topic);
+            var backup = await BackUpAsync();
+            await RunAsync(producer, "dropped", commits: true, () => Cluster.LoseAsync(4, 5));
+
+            var receipt = await RestoreAsync(backup, new(Output.Topic, Replace: true, Accept: [$"{Output}"]));
+
+            Assert.Contains(receipt.Warnings ?? [], static each =>
+                each.EndsWith("may lack records: billing.", StringComparison.Ordinal)
+            );
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task An_elected_coordinator_completes_its_commit_and_no_later_transaction(bool hasLostNext) =>
+        SimulateAsync(async () =>
+        {
+            var producer = await StartAsync([1], Doomed, isV2: false);
+            await RunAsync(producer, "committed", commits: true, () => Cluster.StopAsync(1));
+            await Cluster.StopAsync(3);
+            if (hasLostNext)
+            {
+                await StartBrokerAsync(1);
+                await HoldOpenAsync(producer);
+            }
+
+            Cluster.Kill(4, 5);
+            await Task.WhenAll(StartBrokerAsync(3), hasLostNext ? Task.CompletedTask : StartBrokerAsync(1));
+            await Cluster.ElectUncleanAsync(Coordinator.Topic);
+            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
+
+            Assert.Equal(["committed"], await ReadAsync());
+        });
+
+    [Fact]
+    public Task An_election_stops_if_the_backup_cannot_be_read() =>
+        SimulateAsync(async () =>
+        {
+            await LoseBackedUpRecordAsync();
+            _store.Intercept = static (_, _, cancellationToken) =>
+                new TaskCompletionSource().Task.WaitAsync(cancellationToken);
+
+            var result = await ElectAsync(Output, ErrorCode.PolicyViolation);
+
+            Assert.Contains("cannot be read", result.ErrorMessage, StringComparison.Ordinal);
+        });
+
+    /// <summary>Runs <paramref name="beforeEnd"/> once the running replicas have the transaction's record.</summary>
+    private static Task<bool> RunAsync(
+        TransactionalProducer producer,
+        string value,
+        bool commits,
+        Func<Task>? beforeEnd = null
+    ) => producer.RunAsync(new[] { value }.ToLookup(static _ => Output), commits, async () =>
+        {
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(1));
+            await (beforeEnd?.Invoke() ?? Task.CompletedTask);
+            return true;
+        });
+
+    private static Task<bool> HoldOpenAsync(TransactionalProducer producer) =>
+        producer.RunAsync(
+            Enumerable.Repeat("open", 1).ToLookup(static _ => Output),
+            commits: false,
+            sendOffsets: static () => Task.FromResult(false)
+        );
+
+    private async Task<TransactionalProducer> StartAsync(int[] output, int[] coordinator, bool isV2)
+    {
+        await Task.WhenAll(Enumerable.Range(1, 5).Select(StartBrokerAsync));
+        await Cluster.CreateAsync(Output.Topic, output);
+        var producer = NewProducer(isV2);
+        await producer.InitAsync();
+        await Cluster.MoveAsync(Coordinator, coordinator);
+        return producer;
+    }
+
+    private Task<ScenarioBroker> StartBrokerAsync(int id)
+    {
+        Cluster.MachineOf(id).OwnStore = _store;
+        return Cluster.StartAsync(id, options =>
+        {
+            options.Transactions["transaction.state.log.num.partitions"] = "1";
+            options.TopicDefaults["min.insync.replicas"] = "2";
+            options.Tiering.Url = _hasBucket ? "file:///store" : null;
+        });
+    }
+
+    private TransactionalProducer NewProducer(bool isV2) =>
+        new(Cluster.NewClient("producer"), "billing", isV2, new Ledger(CurrentWorld));
+
+    private async Task<string> LoseBackedUpRecordAsync()
+    {
+        _hasBucket = true;
+        await StartAsync(Doomed, Safe, isV2: true);
+        await Cluster.ProduceAsync(Output.Topic, "shared");
+        await Cluster.StopAsync(3);
+        await Cluster.ProduceAsync(Output.Topic, "backed up");
+        var backup = await BackUpAsync();
+        await Cluster.LoseAsync(4, 5);
+        await StartBrokerAsync(3);
+        return backup;
+    }
+
+    private async Task<string> BackUpAsync()
+    {
+        BackupReceipt? receipt = null;
+        await EventuallyAsync(async () => (receipt = await Api.BackUpAsync()) is { Incomplete: [] });
+        return Assert.IsType<string>(receipt?.Id);
+    }
+
+    private async Task<RestoreReceipt> RestoreAsync(string backup, TopicRestoreRequest request)
+    {
+        RestoreReceipt? receipt = null;
+        await EventuallyAsync(async () => (receipt = await Api.RestoreAsync(backup, request)) is not null);
+        return Assert.IsType<RestoreReceipt>(receipt);
+    }
+
+    private async Task<ElectLeadersResponse.PartitionResult> ElectAsync(
+        TopicPartition partition,
+        ErrorCode expected = ErrorCode.None,
+        Action<ElectLeadersRequest>? alter = null
+    )
+    {
+        var request = RecoverySteps.UncleanElectionOf(partition.Topic);
+        alter?.Invoke(request);
+        using var client = Cluster[await Cluster.ControllerAsync()].Connect();
+        var response = await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(request, 2);
+        var result = response.ReplicaElectionResults.Single(each => each.Topic == partition.Topic).PartitionResult[0];
+        Assert.True(result.ErrorCode == expected, $"{result.ErrorCode}: {result.ErrorMessage}");
+        return result;
+    }
+
+    /// <summary>Reads the committed records, once every transaction has ended.</summary>
+    private async Task<IEnumerable<string>> ReadAsync()
+    {
+        var records = await new PartitionReader(
+            Cluster.NewClient("reader"),
+            Output,
+            PartitionReader.Earliest
+        ).ReadAsync(WaitTimeout);
+        Assert.NotNull(records);
+        return records.Select(static each => each.Value);
+    }
+}
