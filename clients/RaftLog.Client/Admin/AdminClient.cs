@@ -402,9 +402,9 @@ public sealed class AdminClient : IRaftLogAdminClient
     /// <inheritdoc cref="PlacementAdmin.ElectAsync"/>
     internal Task<List<ElectionOutcome>> ElectLeadersAsync(
         IEnumerable<TopicPartition>? partitions,
-        bool isUnclean,
+        ElectionOptions options,
         CancellationToken ct
-    ) => _placement.ElectAsync(partitions, isUnclean, ct);
+    ) => _placement.ElectAsync(partitions, options, ct);
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<AclRule> ListAclsAsync(

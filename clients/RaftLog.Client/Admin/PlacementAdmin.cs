@@ -74,12 +74,13 @@ internal sealed class PlacementAdmin(AdminCalls calls)
     /// <summary>Runs preferred or unclean elections.</summary>
     internal async Task<List<ElectionOutcome>> ElectAsync(
         IEnumerable<TopicPartition>? partitions,
-        bool isUnclean,
+        ElectionOptions options,
         CancellationToken ct
     )
     {
         var request = ElectionOf(partitions);
-        request.ElectionType = isUnclean ? UncleanElection : default;
+        request.ElectionType = options.IsUnclean ? UncleanElection : default;
+        (request.IsForced, request.IsInternalOnly) = (options.IsForced, options.IsInternalOnly);
         var response = await calls
             .ReadAnyAsync<ElectLeadersRequest, ElectLeadersResponse>(
                 calls.NewDeadline("Electing leaders"),
@@ -95,7 +96,7 @@ internal sealed class PlacementAdmin(AdminCalls calls)
             select new ElectionOutcome(
                 new TopicPartition(topic.Topic, row.PartitionId),
                 AdminCalls.ProblemOf(row.ErrorCode, row.ErrorMessage),
-                isUnclean && row is { ErrorCode: ErrorCode.None, ErrorMessage: [_, ..] loss } ? loss : null
+                options.IsUnclean && row is { ErrorCode: ErrorCode.None, ErrorMessage: [_, ..] loss } ? loss : null
             ),
         ];
     }

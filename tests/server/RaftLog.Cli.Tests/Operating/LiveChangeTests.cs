@@ -31,6 +31,7 @@ public class LiveChangeTests(LiveCluster live)
     [InlineData("partition reassign a/0", 2, "--to")]
     [InlineData("partition elect-leader --unclean", 2, "either partitions or --all")]
     [InlineData("partition elect-leader --all --unclean", 2, "permanently loses")]
+    [InlineData("partition elect-leader --all --force", 2, "--force needs --unclean")]
     public async Task A_wrong_or_unconfirmed_change_is_rejected(string line, int exitCode, string reason) =>
         (await live.Administrator().RunAsync(line)).Fails((ExitCode)exitCode, reason);
 

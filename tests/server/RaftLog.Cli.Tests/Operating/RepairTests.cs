@@ -89,6 +89,34 @@ public class RepairTests
     }
 
     [Fact]
+    public async Task An_election_of_all_partitions_sums_up_the_internal_ones()
+    {
+        await using var live = await LiveCluster.StartAsync(5);
+        var scene = new CliScenario(live);
+        await CreateAsync(scene, scene.Orders, 1, 4, 5);
+        await OperatorScenario.ChangeAsync(scene, "group seek billing -t orders --to start --yes");
+        for (var index = 0; index < 2; index++)
+            await OperatorScenario.ChangeAsync(
+                scene,
+                $"partition reassign __consumer_offsets-{index} --to 1,4,5 --yes"
+            );
+        await OperatorScenario.StopAsync(scene, 4);
+        await OperatorScenario.StopAsync(scene, 5);
+        foreach (var partition in new[] { $"{scene.Orders}/0", "__consumer_offsets/0", "__consumer_offsets/1" })
+            await ExplainOutput.ByAsync(scene.Shell, $"partition {partition}", "noMajority");
+
+        var election = await scene.DoAsync("partition elect-leader --all --unclean --yes");
+
+        Assert.Contains(
+            "partitions of __consumer_offsets: Their latest records may be lost.",
+            election.Error,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(scene.Orders, election.Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("__consumer_offsets", election.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_leader_that_only_the_controller_cannot_reach_is_explained()
     {
         await using var live = await LiveCluster.StartAsync(3);
