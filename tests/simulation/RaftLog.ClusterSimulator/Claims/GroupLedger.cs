@@ -24,19 +24,13 @@ internal sealed class GroupLedger(World world, Losses losses)
 
     internal bool MayLackOutput(string group, Record input) => _lostOutputs.Contains((group, input.Value));
 
-    internal Commit Committing(string group, TopicPartition partition, long offset, bool isAfterRemoval)
+    internal Commit Committing(string group, TopicPartition partition, long offset)
     {
-        var commit = new Commit(offset, world.Now, isAfterRemoval);
+        var commit = new Commit(offset, world.Now);
         _commits.TryAdd((group, partition), []);
         _commits[(group, partition)].Add(commit);
         return commit;
     }
-
-    /// <summary>True if a removed member's commit past this record may have taken effect.</summary>
-    internal bool WasSkippedByRemovedMember(string group, Record record) =>
-        _commits
-            .GetValueOrDefault((group, record.Partition), [])
-            .Exists(commit => commit.IsAfterRemoval && commit.Offset > record.Offset);
 
     internal void Fetched(string group, TopicPartition partition, long offset, TimeSpan sentAt) =>
         _fetches.Add(new(group, partition, offset, sentAt, world.Now));
@@ -77,8 +71,7 @@ internal sealed class GroupLedger(World world, Losses losses)
 
     private sealed record Fetch(string Group, TopicPartition Partition, long Offset, TimeSpan SentAt, TimeSpan At);
 
-    /// <summary>A commit is <c>IsAfterRemoval</c> if its member knew that it was no longer in the group.</summary>
-    internal sealed record Commit(long Offset, TimeSpan SentAt, bool IsAfterRemoval)
+    internal sealed record Commit(long Offset, TimeSpan SentAt)
     {
         /// <summary>Null if the commit may take effect at any later time, or never.</summary>
         internal TimeSpan? AcknowledgedAt { get; set; }

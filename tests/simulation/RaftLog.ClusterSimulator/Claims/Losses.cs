@@ -1,4 +1,3 @@
-using RaftLog.ClusterSimulator.Clients;
 using RaftLog.ClusterSimulator.Runtime;
 
 namespace RaftLog.ClusterSimulator.Claims;
@@ -36,17 +35,8 @@ internal sealed class Losses(World world)
 
     internal IReadOnlyList<Loss> All => _reported;
 
-    /// <summary>The leaders that were cut off before an election. Used only to recognize an open fault.</summary>
-    internal List<(TopicPartition Partition, long HighWatermark, TimeSpan At)> DeposedLeaders { get; } = [];
-
-    /// <summary>True if the record's offset is in the uncommitted tail of a deposed leader that was elected.</summary>
-    internal bool IsInUncommittedTail(Record record) =>
-        DeposedLeaders.Exists(leader =>
-            leader.Partition == record.Partition
-            && leader.HighWatermark <= record.Offset
-            && Of(record.Partition).FirstOrDefault(loss => loss.ReportedAt > leader.At) is { IsElection: true } next
-            && record.Offset < next.From
-        );
+    /// <summary>The controllers' log messages about elections, which name transactions.</summary>
+    internal List<(TopicPartition Partition, string Text)> Messages { get; } = [];
 
     internal void BeginRecovery() => _begunAt ??= world.Now;
 

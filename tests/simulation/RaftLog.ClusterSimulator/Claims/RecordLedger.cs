@@ -49,16 +49,13 @@ internal sealed class RecordLedger(World world, Losses losses)
     {
         var stored = log.Stored.ToHashSet();
         foreach (var (record, _, _) in Durable.Where(each => IsMissing(each.Record)))
-            world.Fail(new Violation("AcknowledgedRecordsSurvive", $"{record} is gone"), OpenFaultOf(record));
+            world.Fail("AcknowledgedRecordsSurvive", $"{record} is gone");
         foreach (
             var (record, _) in _lastRead.Where(each =>
                 IsMissing(each.Key) && !LossesOf(each.Key).Any(loss => loss.SettledAt >= each.Value)
             )
         )
-            world.Fail(
-                new Violation("ConsumersSeeOnlyCommittedRecords", $"{record} was read, and is gone"),
-                OpenFaultOf(record)
-            );
+            world.Fail("ConsumersSeeOnlyCommittedRecords", $"{record} was read, and is gone");
         foreach (
             var copies in log.Stored.GroupBy(static record => record.Value).Where(static copies => copies.Count() > 1)
         )
@@ -83,9 +80,6 @@ internal sealed class RecordLedger(World world, Losses losses)
                 System.Globalization.CultureInfo.InvariantCulture
             );
     }
-
-    private string? OpenFaultOf(Record record) =>
-        losses.IsInUncommittedTail(record) ? OpenFaults.ElectionTrustsUncommittedTail : null;
 
     private IEnumerable<Loss> LossesOf(Record record) =>
         losses.Of(record.Partition).Where(loss => loss.From <= record.Offset);

@@ -17,6 +17,8 @@ internal enum TransactionOutcome
 
 internal sealed class Transaction(string transactionalId, TimeSpan begunAt, ILookup<TopicPartition, string> records)
 {
+    internal string Id => transactionalId;
+
     internal TimeSpan BegunAt => begunAt;
 
     internal ILookup<TopicPartition, string> Records => records;
@@ -84,17 +86,21 @@ internal sealed class TransactionLedger(World world, Losses losses)
         // Once the coordinator knows of an election, it must reject the commit.
         var hadElection = undoing.Exists(loss => loss.IsElection && transaction.EndRequestedAt <= loss.SettledAt);
 
-        // An election may lose records or the coordinator's decision. The record ledger checks the first case.
+        // A copy is consistent per partition, and the election of a coordinator may lose its decision.
         if (
             undoing.Exists(static loss => !loss.IsElection)
-            || (hadElection && !isStored)
-            || losses.WasElected(TopicNames.TransactionState)
+            || losses
+                .Of(TopicNames.TransactionState)
+                .Any(loss => loss.IsElection && loss.SettledAt >= transaction.BegunAt)
         )
             return;
-        var violation = new Violation(
-            "TransactionsAreAtomic",
-            $"{transaction} is committed, but not visible in {partition}"
-        );
-        world.Fail(violation, hadElection ? OpenFaults.ElectionAbortsAcknowledgedCommit : null);
+        if (!hadElection || isStored)
+            world.Fail("TransactionsAreAtomic", $"{transaction} is committed, but not visible in {partition}");
+        else if (
+            !losses.Messages.Exists(each =>
+                each.Partition == partition && each.Text.Contains(transaction.Id, StringComparison.Ordinal)
+            )
+        )
+            world.Fail("LostTransactionsAreNamed", $"{transaction} has lost records in {partition}");
     }
 }

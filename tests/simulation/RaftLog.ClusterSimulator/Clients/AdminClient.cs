@@ -180,60 +180,29 @@ internal sealed partial class AdminClient(KafkaClient client)
 
     /// <summary>Runs <c>elect-leader --unclean --all</c> once.</summary>
     /// <returns>The first offset that may be lost in each elected partition; null without a response.</returns>
-    internal async Task<List<(TopicPartition Partition, long LostFrom)>?> TryElectUncleanlyAsync()
+    internal async Task<List<(TopicPartition Partition, long? LostFrom, bool NeedsRestore)>> TryElectUncleanlyAsync(
+        bool isForced
+    )
     {
         var request = new ElectLeadersRequest
         {
             ElectionType = 1,
             TopicPartitions = null,
             TimeoutMs = 4 * TimeoutMs,
+            IsForced = isForced,
         };
         var response = await SendAsync<ElectLeadersResponse>(request, 2);
-        return response
-            ?.ReplicaElectionResults.SelectMany(
-                static topic => topic.PartitionResult,
-                static (topic, row) =>
-                    (
-                        Partition: new TopicPartition(topic.Topic, row.PartitionId),
-                        Loss: Loss().Match(row.ErrorMessage ?? "")
-                    )
-            )
-            .Where(static row => row.Loss.Success)
-            .Select(static row =>
-                (row.Partition, long.Parse(row.Loss.Groups[1].ValueSpan, CultureInfo.InvariantCulture))
-            )
-            .ToList();
-    }
-
-    /// <summary>
-    /// Aborts the transactions that have been open and silent for longer than any producer's timeout.
-    /// </summary>
-    internal async Task AbortHangingAsync(TopicPartition partition, TimeSpan silence)
-    {
-        var describe = new DescribeProducersRequest
-        {
-            Topics = [new() { Name = partition.Topic, PartitionIndexes = [partition.Partition] }],
-        };
-        var described = await client.CallAsync<DescribeProducersResponse>(partition, describe, 0);
-        var silentSince = (client.Time.GetUtcNow() - silence).ToUnixTimeMilliseconds();
-        foreach (var producer in described.Topics[0].Partitions[0].ActiveProducers)
-        {
-            if (producer.CurrentTxnStartOffset < 0 || producer.LastTimestamp > silentSince)
-                continue;
-            var marker = new WriteTxnMarkersRequest.WritableTxnMarker
-            {
-                ProducerId = producer.ProducerId,
-                ProducerEpoch = (short)producer.ProducerEpoch,
-                CoordinatorEpoch = producer.CoordinatorEpoch,
-                Topics = [new() { Name = partition.Topic, PartitionIndexes = [partition.Partition] }],
-            };
-            client.World.Count("hanging transaction aborted", $"{partition} offset {producer.CurrentTxnStartOffset}");
-            await client.CallAsync<WriteTxnMarkersResponse>(
-                partition,
-                new WriteTxnMarkersRequest { Markers = [marker] },
-                1
-            );
-        }
+        return
+        [
+            .. from topic in response?.ReplicaElectionResults ?? []
+            from row in topic.PartitionResult
+            let loss = Loss().Match(row.ErrorMessage ?? "")
+            select (
+                new TopicPartition(topic.Topic, row.PartitionId),
+                loss.Success ? long.Parse(loss.Groups[1].ValueSpan, CultureInfo.InvariantCulture) : (long?)null,
+                row.ErrorMessage?.Contains("which the backup has", StringComparison.Ordinal) == true
+            ),
+        ];
     }
 
     [GeneratedRegex(@"Records starting at offset (\d+) may be lost")]

@@ -38,9 +38,7 @@ internal sealed class PlainConsumer(GroupMember member, IdempotentProducer? outp
             MemberId = Member.Id,
             Topics = [new() { Name = Member.Topic, Partitions = [.. offsets] }],
         };
-        var commits = readers
-            .Select(r => Ledger.Groups.Committing(Member.Group, r.Partition, r.Position, Member.HasNoIdentity))
-            .ToList();
+        var commits = readers.Select(r => Ledger.Groups.Committing(Member.Group, r.Partition, r.Position)).ToList();
         var response = await Client.SendAsync<OffsetCommitResponse>(Member.Coordinator, request, 9);
         if (response.Error() == ErrorCode.None)
             commits.ForEach(commit => commit.AcknowledgedAt = Client.World.Now);

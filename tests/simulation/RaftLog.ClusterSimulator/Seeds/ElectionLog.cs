@@ -7,7 +7,7 @@ namespace RaftLog.ClusterSimulator.Seeds;
 /// <summary>The unclean elections in the brokers' logs. The operator reads them if a response was lost.</summary>
 internal sealed partial class ElectionLog : ILogger
 {
-    internal Queue<(TopicPartition Partition, long LostFrom)> Unread { get; } = new();
+    internal Queue<(TopicPartition Partition, long LostFrom, string Text)> Unread { get; } = new();
 
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
@@ -26,11 +26,11 @@ internal sealed partial class ElectionLog : ILogger
             IsEnabled(logLevel)
             && Election().Match(formatter(state, exception)) is { Success: true, Groups: var groups }
         )
-            Unread.Enqueue((new(groups[1].Value, Number(groups[2])), Number(groups[3])));
+            Unread.Enqueue((new(groups[1].Value, Number(groups[2])), Number(groups[3]), groups[0].Value));
 
         static int Number(Group digits) => int.Parse(digits.ValueSpan, CultureInfo.InvariantCulture);
     }
 
-    [GeneratedRegex(@"^Unclean election: (\S+)-(\d+) .* starting at offset (\d+)")]
+    [GeneratedRegex(@"^Unclean leader election: (\S+)-(\d+) .* starting at offset (\d+).*")]
     private static partial Regex Election();
 }

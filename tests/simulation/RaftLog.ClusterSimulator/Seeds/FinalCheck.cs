@@ -1,7 +1,6 @@
 using RaftLog.ClusterSimulator.Claims;
 using RaftLog.ClusterSimulator.Clients;
 using RaftLog.ClusterSimulator.Runtime;
-using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.ClusterSimulator.Seeds;
 
@@ -87,25 +86,9 @@ internal sealed class FinalCheck(Deployment deployment)
     {
         var (claim, group, records) = shortfall;
         List<ClientProgram> members = [.. _workload.Programs.Where(program => program.Application == group)];
-        var isBlocked = members.Exists(static member =>
-            member.Client.LastError.EndsWith($"{ErrorCode.UnstableOffsetCommit}", StringComparison.Ordinal)
-        );
-        var openFault =
-            isBlocked && _ledger.Losses.WasElected(TopicNames.TransactionState)
-                ? OpenFaults.CoordinatorElectionBlocksGroup
-            : records.TrueForAll(_ledger.Losses.IsInUncommittedTail) ? OpenFaults.ElectionTrustsUncommittedTail
-            : records.TrueForAll(record =>
-                _ledger.Losses.Affected(record.Partition)
-                && _ledger.Groups.WasSkippedByRemovedMember($"{group}", record)
-            )
-                ? OpenFaults.RemovedMemberCommitsOldOffset
-            : null;
         _world.Fail(
-            new Violation(
-                claim,
-                $"{group} lacks {records.Count} records, such as {records[0]}; members: {string.Join(", ", members)}"
-            ),
-            openFault
+            claim,
+            $"{group} lacks {records.Count} records, such as {records[0]}; members: {string.Join(", ", members)}"
         );
     }
 

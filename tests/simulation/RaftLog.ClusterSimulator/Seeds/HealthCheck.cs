@@ -1,6 +1,5 @@
 using RaftLog.Admin.Models;
 using RaftLog.ClusterSimulator.Clients;
-using RaftLog.ClusterSimulator.Runtime;
 
 namespace RaftLog.ClusterSimulator.Seeds;
 
@@ -23,15 +22,11 @@ internal sealed class HealthCheck(AdminClient admin)
 
     /// <summary>Waits until the cluster is healthy, and fails the run if it stays unhealthy.</summary>
     /// <param name="act">The operator's reaction to each failed check.</param>
-    /// <param name="openFaultOf">Names the open fault that explains a lasting problem, if any.</param>
-    internal async Task AwaitAsync(Func<Task>? act = null, Func<Finding, string?>? openFaultOf = null)
+    internal async Task AwaitAsync(Func<Task>? act = null)
     {
         var world = admin.Client.World;
         if (!await world.UntilAsync(CheckAsync, RecoveryTimeMax, Interval))
-            world.Fail(
-                new Violation("ClusterHeals", ToString()),
-                Latest is { Problems: [var only] } ? openFaultOf?.Invoke(only) : null
-            );
+            world.Fail("ClusterHeals", ToString());
 
         async Task<bool> CheckAsync()
         {

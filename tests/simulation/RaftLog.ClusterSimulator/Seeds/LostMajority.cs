@@ -1,6 +1,5 @@
 using RaftLog.ClusterSimulator.Brokers;
 using RaftLog.ClusterSimulator.Claims;
-using RaftLog.ClusterSimulator.Clients;
 using RaftLog.ClusterSimulator.Runtime;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.Cluster.Recovery;
@@ -26,6 +25,7 @@ internal sealed class LostMajority(Deployment deployment)
     private readonly TaskCompletionSource _areReplaced = new();
     private List<Machine> _lost = [];
     private TimeSpan _recoverMetadataAt;
+    private bool _isForced;
 
     private IEnumerable<Machine> Remaining => _cluster.Machines.Except(_lost);
 
@@ -42,13 +42,6 @@ internal sealed class LostMajority(Deployment deployment)
         // Some applications wait for the same outage, in the middle of their transactions.
         foreach (var program in _workload.Programs.Where(_ => _world.Random.Chance(0.4)))
             _world.After(_world.RandomTime(0, lag.TotalMilliseconds), () => program.Client.Unblocked = _isHealthy.Task);
-
-        foreach (
-            var led in replicas[0].IsReady
-                ? replicas[0].Server.Node.Host.Partitions.Where(static each => each.Status.IsLeader)
-                : []
-        )
-            _ledger.Losses.DeposedLeaders.Add((led.Name, led.Status.HighWatermark.Value, _world.Now));
 
         // Clients still reach that broker, so they learn of its successors and keep writing.
         foreach (var other in _cluster.Machines)
@@ -83,7 +76,7 @@ internal sealed class LostMajority(Deployment deployment)
             LoseOutputs();
         await _workload.ResumeAsync();
         if (elected.Contains(TopicNames.TransactionState))
-            await EndHangingTransactionsAsync();
+            RestartTransactionalProducers();
     }
 
     private async Task TakeNextStepAsync()
@@ -105,8 +98,17 @@ internal sealed class LostMajority(Deployment deployment)
     private async Task ElectAsync()
     {
         _ledger.Losses.BeginRecovery();
-        foreach (var (partition, lostFrom) in await _site.Admin.TryElectUncleanlyAsync() ?? [])
-            _ledger.Losses.Report(partition, lostFrom);
+        var results = await _site.Admin.TryElectUncleanlyAsync(_isForced);
+        foreach (var (partition, lostFrom, _) in results)
+        {
+            if (lostFrom is { } offset)
+                _ledger.Losses.Report(partition, offset);
+        }
+
+        // The operator gives up the backup's records, once nothing else stops the elections.
+        _isForced = results.Count > 0 && results.TrueForAll(static each => each.NeedsRestore);
+        if (_isForced)
+            _world.Count("election stopped by the backup");
         ReadLogs();
     }
 
@@ -115,7 +117,12 @@ internal sealed class LostMajority(Deployment deployment)
     {
         while (_site.Elections.Unread.TryDequeue(out var logged))
         {
-            if (!_ledger.Losses.Of(logged.Partition).Any(loss => loss.SettledAt > _world.Now))
+            _ledger.Losses.Messages.Add((logged.Partition, logged.Text));
+            if (
+                !_ledger
+                    .Losses.Of(logged.Partition)
+                    .Any(loss => loss.SettledAt > _world.Now && loss.From <= logged.LostFrom)
+            )
                 _ledger.Losses.Report(logged.Partition, logged.LostFrom);
         }
     }
@@ -173,8 +180,8 @@ internal sealed class LostMajority(Deployment deployment)
             _ledger.Groups.LoseOutputs($"{group}");
     }
 
-    /// <summary>The manual's steps after an unclean election of <c>__transaction_state</c>.</summary>
-    private async Task EndHangingTransactionsAsync()
+    /// <summary>The manual's step after an unclean election of <c>__transaction_state</c>.</summary>
+    private void RestartTransactionalProducers()
     {
         foreach (
             var program in _workload.Programs.Where(static each =>
@@ -182,9 +189,5 @@ internal sealed class LostMajority(Deployment deployment)
             )
         )
             program.Restart();
-        var silence = TimeSpan.FromMilliseconds(TransactionalProducer.TimeoutMs + 10_000);
-        await _world.DelayAsync(silence + TimeSpan.FromSeconds(1));
-        foreach (var partition in deployment.Swarm.PartitionsOf(Topics.Events, Topics.Results))
-            await _site.Admin.AbortHangingAsync(partition, silence);
     }
 }

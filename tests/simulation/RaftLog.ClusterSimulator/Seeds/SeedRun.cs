@@ -1,6 +1,4 @@
-using RaftLog.ClusterSimulator.Claims;
 using RaftLog.ClusterSimulator.Runtime;
-using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.ClusterSimulator.Seeds;
 
@@ -22,25 +20,13 @@ internal static class SeedRun
         await routine.SetUpAsync();
         deployment.Workload.Start();
 
-        // The open fault CoordinatorElectionBlocksGroup would also block backups and checkpoints.
-        foreach (
-            var incident in deployment.Swarm.Incidents.TakeWhile(_ =>
-                !deployment.Ledger.Losses.WasElected(TopicNames.TransactionState)
-            )
-        )
+        foreach (var incident in deployment.Swarm.Incidents)
             await new Incidents(deployment, routine, backups).RunAsync(incident);
         var end = world.Now + TimeSpan.FromSeconds(deployment.Swarm.Incidents.Count == 0 ? 30 : 5);
         await Task.WhenAll(new Faults(deployment).RunAsync(end), routine.RunAsync(end, mayChangeLayout: true));
         world.Note("== the faults have ended");
 
-        // An open transaction also holds back its partition's uploads.
-        await deployment.Site.Health.AwaitAsync(openFaultOf: problem =>
-            deployment.Ledger.Losses.WasElected(TopicNames.TransactionState)
-            && problem.Message.Contains(TopicNames.ConsumerOffsets, StringComparison.Ordinal)
-            && problem.Message.EndsWith("Uploads are overdue.", StringComparison.Ordinal)
-                ? OpenFaults.CoordinatorElectionBlocksGroup
-                : null
-        );
+        await deployment.Site.Health.AwaitAsync();
         await new FinalCheck(deployment).RunAsync();
     }
 }
