@@ -53,7 +53,7 @@ internal sealed class CommandTree : CliRootCommand
         Add(
             new Command("mirror", "Copy topics and groups from another cluster, with the same offsets (RaftLog only).")
             {
-                new MirrorStartVerb(isCheck: true),
+                new MirrorStartVerb(isCheck: true) { Hidden = true },
                 new MirrorStartVerb(isCheck: false),
                 new MirrorStatus(),
                 new MirrorStopVerb(),

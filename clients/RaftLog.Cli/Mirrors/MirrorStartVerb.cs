@@ -2,7 +2,7 @@ using RaftLog.Admin.Models;
 
 namespace RaftLog.Cli.Mirrors;
 
-/// <summary><c>raftlog mirror start</c>, and <c>raftlog mirror check</c>, which is its dry run.</summary>
+/// <summary><c>raftlog mirror start</c>, and <c>raftlog mirror check</c>, a hidden alias of its dry run.</summary>
 internal sealed class MirrorStartVerb : Verb
 {
     private readonly bool _isCheck;
@@ -36,7 +36,7 @@ internal sealed class MirrorStartVerb : Verb
             isCheck ? "check" : "start",
             isCheck
                 ? $"List what would keep a mirror from being complete: missing ACLs, clashing names, rejected configs, and users.\n{MirrorApi.RaftLogOnly}"
-                : $"Create read-only copies of a source's topics, and follow its records, configs and group offsets.\nRepeat it to resume a mirror, or to change the given options. {MirrorApi.RaftLogOnly}",
+                : $"Create read-only copies of a source's topics, and follow its records, configs and group offsets.\nRepeat it to resume a mirror, or to change the given options. --dry-run lists what would keep it from being complete. {MirrorApi.RaftLogOnly}",
             $"raftlog mirror {(isCheck ? "check" : "start")} kafka",
             $"raftlog mirror {(isCheck ? "check" : "start")} kafka --topics 'payments*' --groups billing --rate 50MiB"
         )

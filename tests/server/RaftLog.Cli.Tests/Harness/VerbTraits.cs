@@ -68,7 +68,6 @@ internal sealed record VerbTraits
         },
         ["cluster apply"] = new() { OwnBrokers = 1, Files = [("cluster.yaml", "topics: { payments: {} }")] },
         ["cluster export"] = new() { OwnBrokers = 1 },
-        ["mirror check"] = Mirrors.MirrorPair.Traits(isStarted: false),
         ["mirror start"] = Mirrors.MirrorPair.Traits(isStarted: false),
         ["mirror status"] = Mirrors.MirrorPair.Traits(isStarted: true),
         ["mirror stop"] = Mirrors.MirrorPair.Traits(isStarted: true),

@@ -9,6 +9,18 @@ public class MirrorProblemTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task Check_is_a_hidden_alias_of_the_dry_run()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+
+        var check = await pair.AtTarget.DoAsync("mirror check kafka");
+
+        Assert.Equal((await pair.AtTarget.DoAsync("mirror start kafka --dry-run")).Out, check.Out);
+        Assert.DoesNotContain("  check ", (await pair.AtTarget.DoAsync("mirror --help")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_check_lists_missing_acls_clashing_names_and_users_and_changes_nothing()
     {
         await using var pair = await MirrorPair.StartAsync();
