@@ -11,6 +11,7 @@ internal static class Problems
 {
     internal const string OtherClusterCode = "otherCluster";
     internal const string SchemaConflictCode = "schemaConflict";
+    internal const string SchemaArchivedCode = "schemaArchived";
 
     private const string CopyAgain =
         "The copied records are kept. To use them, run 'raftlog mirror promote' with --topics and --force. To copy the topic again, delete it in this cluster.";
@@ -194,6 +195,13 @@ internal static class Problems
             "subjectMoved",
             "The subject belongs to a topic that is writable here, and has other versions at the source. Only their ids are copied.",
             "Register that topic's schemas in this cluster only."
+        );
+
+    internal static MirrorProblem SchemaArchived { get; } =
+        Warning(
+            SchemaArchivedCode,
+            "A version of the subject has another id here than at the source. This cluster's id moves to the subject replaced.SUBJECT, and stays readable.",
+            "If records at the source have that id, copy it there with 'raftlog schema import'."
         );
 
     internal static MirrorProblem DeadLettersStay { get; } =
@@ -410,7 +418,7 @@ internal static class Problems
         Error(
             SchemaConflictCode,
             $"A schema is not copied: {detail}",
-            "Stop the mirror, delete this cluster's version permanently, and start the mirror. Or add the subject to schemaRegistry.excludedSubjects."
+            "Mirror into a cluster whose registry is empty. Or add the subject to schemaRegistry.excludedSubjects, and keep the source's registry for its records."
         );
 
     internal static MirrorProblem SchemaRejected(string detail) =>

@@ -18,6 +18,8 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
 
     internal RegistryContents Source => source;
 
+    internal ImportedVersions Imported => new(source.Versions, target.Versions);
+
     /// <summary>
     /// The target's mode after the import. A read-only target, such as a standby, stays read-only. IMPORT mode in the
     /// target is left from an interrupted import.
@@ -77,10 +79,10 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
     internal async Task<List<string>> CheckAsync(CancellationToken token)
     {
         var copy = new InMemoryRegistry();
-        await RunAsync(Steps(target, existing: null, SubjectSettings.ReadWrite, present: []));
+        await RunAsync(Steps(target, target.Versions, existing: null, SubjectSettings.ReadWrite, present: []));
         return
         [
-            .. await RunAsync(Steps(source, target, Mode, present: [])),
+            .. await RunAsync(Steps(source, Imported.All, target, Mode, present: [])),
             .. await CheckSkippedReferencesAsync(copy, token),
         ];
 
@@ -110,7 +112,7 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
     }
 
     /// <summary>Leaves alone the versions and aliases that are up to date, because clients may be using them.</summary>
-    internal IEnumerable<ImportStep> Steps() => Steps(source, target, Mode, target.Versions);
+    internal IEnumerable<ImportStep> Steps() => Steps(source, Imported.All, target, Mode, target.Versions);
 
     /// <summary>Lists the requests that restore the target after some steps. Reserved ids stay reserved.</summary>
     internal IEnumerable<ImportStep> UndoSteps(List<ImportStep> done)
@@ -187,14 +189,15 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
 
     private static IEnumerable<ImportStep> Steps(
         RegistryContents contents,
+        List<CopiedVersion> wanted,
         RegistryContents? existing,
         string mode,
         List<CopiedVersion> present
     )
     {
-        var subjects = contents.Subjects;
+        var subjects = contents.Subjects.Union(wanted.Select(static each => each.Subject)).ToList();
         var named = subjects.FindAll(static each => each.Length > 0);
-        var versions = Versions(contents.Versions, present);
+        var versions = Versions(wanted, present);
         var changed = versions.Select(static step => step.Subject).ToHashSet();
         return
         [

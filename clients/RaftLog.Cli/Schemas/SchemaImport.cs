@@ -187,6 +187,10 @@ internal sealed class SchemaImport : Verb
             );
         foreach (var config in plan.DroppedConfigs)
             run.Terminal.WriteInfo($"Leaving out the config {config}, which RaftLog does not have.");
+        foreach (var (key, archive) in plan.Imported.Archived)
+            run.Terminal.WriteInfo(
+                $"The target keeps its own {key}. The source's id {archive.Version} is archived in subject {archive.Subject}."
+            );
         foreach (var item in plan.Leftovers)
             run.Terminal.WriteInfo($"{item} is not in the source, and stays in the target.");
         foreach (var part in plan.Source.Unread)

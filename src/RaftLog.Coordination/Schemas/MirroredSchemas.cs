@@ -4,7 +4,7 @@ namespace RaftLog.Coordination.Schemas;
 
 /// <summary>
 /// The decisions by which a registry follows the registry of a mirror's source (ADR 0041). They ignore modes, and keep
-/// one invariant: an id that this registry has ever served keeps its schema. Only copied versions are changed.
+/// one invariant: an id that this registry has ever served keeps its schema.
 /// </summary>
 public static class MirroredSchemas
 {
@@ -24,17 +24,13 @@ public static class MirroredSchemas
     /// <param name="registration">Has the id and the version number.</param>
     /// <param name="source">The mirror's source.</param>
     /// <param name="isDeleted">True if the version is soft-deleted.</param>
-    /// <exception cref="RegistryException">The id or the version has another schema here.</exception>
+    /// <exception cref="RegistryException">The id has another schema here.</exception>
     public static SchemaDecision<bool> Copy(SchemaImage image, Registration registration, string source, bool isDeleted)
     {
         if (ContentOf(image, registration) is not var (key, id, records))
             return new([], false);
         if (image.Find(key) is { } replaced && replaced.Id != id)
-            records.AddRange(
-                replaced.Mirror == source
-                    ? Archive(image, key, replaced.Id)
-                    : throw NotPermitted($"This cluster has its own {key}, with the id {replaced.Id}.")
-            );
+            records.AddRange(Archive(image, key, replaced.Id, source));
         var version = new StoredVersion(id, isDeleted, source);
         if (image.Find(key) != version)
             records.Add(new SchemaVersionRecord(key, version));
@@ -49,7 +45,7 @@ public static class MirroredSchemas
         if (ContentOf(image, registration) is not var (key, id, records))
             return new([], false);
         if (!image.UsesOf(id, withDeleted: true).Any())
-            records.Add(new SchemaVersionRecord(ArchiveKeyOf(key.Subject, id), new(id, Deleted: true)));
+            records.Add(new SchemaVersionRecord(ArchiveKeyOf(image, key.Subject, id), new(id, Deleted: true)));
         return new(records, true);
     }
 
@@ -113,17 +109,25 @@ public static class MirroredSchemas
         return (new(registration.Subject, number), id, records);
     }
 
-    private static SubjectVersion ArchiveKeyOf(string subject, int id) => new($"replaced.{subject}", id);
+    private static SubjectVersion ArchiveKeyOf(SchemaImage image, string subject, int id)
+    {
+        var key = SchemaArchive.KeyOf(subject, id);
+        return image.Find(key) is { } other && other.Id != id
+            ? throw NotPermitted($"The id {id} cannot be archived, because {key} has the id {other.Id}.")
+            : key;
+    }
 
     /// <summary>
-    /// The source has deleted a version permanently, and reused its number. Copied records may have the old id, so it
-    /// moves to a soft-deleted version of another subject, and so do the references to it. A schema that is rewritten
-    /// gets fingerprints of its own, because the same text with the old references now has another meaning.
+    /// Moves a version to the <see cref="SchemaArchive"/>. A schema whose references are rewritten gets fingerprints of
+    /// its own, because the same text with the old references now has another meaning.
     /// </summary>
-    private static IEnumerable<SchemaRecord> Archive(SchemaImage image, SubjectVersion key, int id)
+    private static IEnumerable<SchemaRecord> Archive(SchemaImage image, SubjectVersion key, int id, string source)
     {
-        var archive = ArchiveKeyOf(key.Subject, id);
-        yield return new SchemaVersionRecord(archive, new(id, Deleted: true));
+        var archive = ArchiveKeyOf(image, key.Subject, id);
+
+        // The source has deleted the copied referrers, so this pass deletes them too.
+        var isReferenced = image.ReferrersOf(key, withDeleted: false).Any(each => image.Find(each)?.Mirror != source);
+        yield return new SchemaVersionRecord(archive, new(id, Deleted: !isReferenced));
         foreach (var referrer in image.ReferrersOf(key, withDeleted: true).Select(image.IdOf).Distinct().Order())
         {
             var schema = image.Schemas[referrer];

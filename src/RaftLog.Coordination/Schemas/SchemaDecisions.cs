@@ -186,15 +186,20 @@ public static class SchemaDecisions
     /// not prevent a repeated import.
     /// </summary>
     internal static List<int> EqualIds(SchemaImage image, Registration registration, bool isImport) =>
-        [
-            .. image
-                .IdsOf(registration.Schema)
-                .Where(id =>
-                    image.Schemas[id].Layout == registration.Schema.Layout
-                    || registration.IdsWithSameLayout.Contains(id)
-                    || (isImport && image.Schemas[id].Layout is null)
-                ),
-        ];
+        registration.Id is { } chosen
+        && image.Schemas.TryGetValue(chosen, out var stored)
+        && SchemaArchive.HaveSameMeaning(image, stored, registration.Schema)
+            ? [chosen]
+            :
+            [
+                .. image
+                    .IdsOf(registration.Schema)
+                    .Where(id =>
+                        image.Schemas[id].Layout == registration.Schema.Layout
+                        || registration.IdsWithSameLayout.Contains(id)
+                        || (isImport && image.Schemas[id].Layout is null)
+                    ),
+            ];
 
     /// <summary>Unchanged parts of an image are shared, so reference equality serves as their revision.</summary>
     internal static bool IsCurrent(SchemaImage image, Registration registration)

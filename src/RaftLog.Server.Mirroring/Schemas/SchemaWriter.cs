@@ -86,7 +86,8 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
         foreach (var version in contents.Versions)
         {
             if (
-                await FindProblemAsync(RequestFor("POST", version), ct) is { Code: Problems.SchemaConflictCode } problem
+                await FindProblemAsync(RequestFor("POST", version), ct) is
+                { Code: Problems.SchemaConflictCode or Problems.SchemaArchivedCode } problem
             )
                 conflicts.Add(problem.For(version.Subject));
         }
@@ -117,7 +118,8 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
         }
         catch (RegistryException e) when (e.Error is RegistryError.IncompatibleSchema)
         {
-            return Problems.SubjectMoved;
+            // The version has another id here. A copy (PUT) reports that only if the subject has moved.
+            return request.Method == "PUT" ? Problems.SubjectMoved : Problems.SchemaArchived;
         }
         catch (RegistryException e) when (e.Error is RegistryError.BadRequest || (int)e.Error / 100 == 422)
         {

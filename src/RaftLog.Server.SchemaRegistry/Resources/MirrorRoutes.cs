@@ -65,11 +65,17 @@ internal static class MirrorRoutes
             : Done;
     }
 
-    /// <summary>Fails if the version conflicts with this registry, and stores nothing.</summary>
+    /// <summary>Fails if the version conflicts with this registry or would replace one. Stores nothing.</summary>
     private static async Task<RegistryResponse> CheckAsync(RegistryCall call)
     {
         (await PrepareAsync(call))(call.Image);
-        return Done;
+        var body = call.ReadBody(RegistryJson.Default.SchemaBody);
+        return
+            !call.HasMoved(call.Subject)
+            && call.Image.Find(new(call.Subject, body.Version ?? 0)) is { } own
+            && own.Id != body.Id
+            ? throw new RegistryException(RegistryError.IncompatibleSchema, "The version has another id here.")
+            : Done;
     }
 
     private static async Task<Func<SchemaImage, SchemaDecision<bool>>> PrepareAsync(RegistryCall call)

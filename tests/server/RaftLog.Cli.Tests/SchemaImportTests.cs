@@ -243,6 +243,43 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
         await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_version_with_another_id_in_the_target_is_archived(bool isReferenced)
+    {
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+        _shell.Write("theirs.avsc", """{"type":"fixed","name":"Order","size":4}""");
+        _shell.Write("own.avsc", """{"type":"fixed","name":"Order","size":8}""");
+        await OnAsync(_source, "register b theirs.avsc");
+        var own = await RegisterAsync("own.avsc");
+        if (isReferenced)
+            await OnAsync(_source, "register c union.avsc --reference Order=b:1");
+
+        var import = await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+        var state = await StateOfAsync(_target);
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+
+        Assert.Contains("id 4 is archived in subject replaced.b", import.Error, StringComparison.Ordinal);
+        Assert.Equal(state, await StateOfAsync(_target));
+        Assert.Equal(own, (await OnAsync(_target, "get b -o json")).Item.GetProperty("id").GetInt32());
+        Assert.Equal(
+            isReferenced,
+            (await OnAsync(_target, "list")).Out.Contains("replaced.b", StringComparison.Ordinal)
+        );
+        var path = $"schemas/ids/{(isReferenced ? 5 : 4)}/schema?format=resolved";
+        Assert.Equal(
+            await Http.GetStringAsync($"{_source.SchemaRegistryUrl}/{path}", Cancel),
+            await Http.GetStringAsync($"{_target.SchemaRegistryUrl}/{path}", Cancel)
+        );
+        await OnAsync(_source, $"import {_target.SchemaRegistryUrl}");
+        Assert.Contains(
+            "8",
+            await Http.GetStringAsync($"{_source.SchemaRegistryUrl}/schemas/ids/{own}/schema", Cancel),
+            StringComparison.Ordinal
+        );
+    }
+
     [Fact]
     public async Task All_problems_are_reported_before_anything_changes()
     {

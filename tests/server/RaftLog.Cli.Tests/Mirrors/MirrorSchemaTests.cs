@@ -151,6 +151,27 @@ public class MirrorSchemaTests
     }
 
     [Fact]
+    public async Task A_reused_primary_archives_the_version_that_the_standby_had_not_copied()
+    {
+        await using var pair = await MirrorPair.StartWithRegistryAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await RegisterAsync(pair.Target, "money", "Money");
+        await pair.AtSource.DoAsync("schema config --mode import");
+        await SendAsync(pair.Source, HttpMethod.Put, "schemas/max-id", new { id = 100 });
+        await pair.AtSource.DoAsync("schema config --mode readwrite");
+        var uncopied = await RegisterAsync(pair.Target, "orders-value", "Uncopied");
+        var later = await RegisterAsync(pair.Source, "orders-value", "Later");
+
+        var start = await pair.AtTarget.DoAsync("mirror start kafka -o json");
+        await pair.AtTarget.DoAsync("mirror promote kafka --yes");
+
+        Assert.Contains("schemaArchived", MirrorPair.CodesOf(start.Item));
+        Assert.Equal(later, IdOf(await SendAsync(pair.Target, HttpMethod.Get, "subjects/orders-value/versions/1")));
+        Assert.Contains("Uncopied", await ReadAsync(pair.Target, $"schemas/ids/{uncopied}"), StringComparison.Ordinal);
+        Assert.Equal("""["money","orders-value"]""", await ReadAsync(pair.Target, "subjects"));
+    }
+
+    [Fact]
     public async Task The_check_names_schemas_that_an_acl_hides()
     {
         await using var pair = await MirrorPair.StartWithRegistryAsync();
