@@ -13,8 +13,12 @@ internal static class Problems
     internal const string SchemaConflictCode = "schemaConflict";
     internal const string SchemaArchivedCode = "schemaArchived";
 
+    /// <summary>Every advice to delete a topic uses this text, because the topic may be the last copy.</summary>
+    private const string SaveAndDelete =
+        "save the records that the source lacks with 'raftlog topic copy', and then delete the topic in this cluster";
+
     private const string CopyAgain =
-        "The copied records are kept. To use them, run 'raftlog mirror promote' with --topics and --force. To copy the topic again, delete it in this cluster.";
+        $"The copied records are kept. To use them, run 'raftlog mirror promote' with --topics and --force. To copy the topic again, {SaveAndDelete}.";
 
     private const string RemoveAtSource =
         "Copying resumes when retention, compaction or DeleteRecords has removed those records at the source.";
@@ -75,7 +79,7 @@ internal static class Problems
         Error(
             "nameClash",
             "This cluster has another topic of the same name.",
-            "Delete that topic, or leave it out with 'raftlog mirror start --exclude'."
+            $"Leave it out with 'raftlog mirror start --exclude'. Or {SaveAndDelete}."
         );
 
     internal static MirrorProblem PromotedNameClash { get; } =
@@ -325,7 +329,7 @@ internal static class Problems
         Error(
             OtherClusterCode,
             $"The source's address leads to cluster {found}, but the mirror was started from cluster {expected}.",
-            $"Correct bootstrapServers in {MirrorSourceKeys.Name}, or promote or delete the mirrored topics."
+            $"Correct bootstrapServers in {MirrorSourceKeys.Name}, or promote the mirrored topics with --force."
         );
 
     internal static MirrorProblem Diverged(string reason) => Error("diverged", reason, CopyAgain);

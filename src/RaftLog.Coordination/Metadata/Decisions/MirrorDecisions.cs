@@ -17,7 +17,7 @@ public static class MirrorDecisions
             && earlier.ClusterId != mirror.ClusterId
             && image.TopicsOfMirror(mirror.Source).Any(static topic => topic.IsMirrored)
             ? Reject(
-                $"Source '{mirror.Source}' is now cluster {mirror.ClusterId}, but its mirrored topics come from cluster {earlier.ClusterId}. Correct its bootstrapServers, or promote or delete those topics."
+                $"Source '{mirror.Source}' is now cluster {mirror.ClusterId}, but its mirrored topics come from cluster {earlier.ClusterId}. Correct its bootstrapServers, or promote those topics with --force."
             )
             : new([new SetMirrorRecord(mirror with { IsStopped = false })], MetadataResult.Done);
     }

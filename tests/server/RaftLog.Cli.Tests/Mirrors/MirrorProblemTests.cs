@@ -9,6 +9,16 @@ public class MirrorProblemTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task The_advice_to_delete_a_topic_saves_its_records_first()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("orders", records: 1);
+        await pair.AtTarget.DoAsync("topic create orders");
+
+        (await pair.AtTarget.RunAsync("mirror start kafka")).Fails(ExitCode.Conflict, "raftlog topic copy");
+    }
+
+    [Fact]
     public async Task Check_is_a_hidden_alias_of_the_dry_run()
     {
         await using var pair = await MirrorPair.StartAsync();
