@@ -139,7 +139,7 @@ internal sealed class SchemaImport : Verb
         catch (SchemaRegistryException e) when (e.Status is 404 or 405)
         {
             run.Terminal.WriteInfo(
-                "The target cannot reserve ids, so new schemas may get the ids of skipped, deleted or later schemas. Upgrade all brokers, and import again."
+                "The target cannot reserve ids, so new schemas may get the ids of skipped, deleted or later schemas. If it is RaftLog, upgrade all brokers, and import again."
             );
         }
     }

@@ -88,7 +88,12 @@ internal sealed class SchemaIdCheck(Invocation run, Connection target, string to
     private async Task<(string Code, string Message)?> CompareAsync(Sample sample)
     {
         if (await _target.OpenAsync() is null)
-            return null;
+            return await _source.FindAsync(topic, sample) is null
+                ? null
+                : (
+                    "noTargetRegistry",
+                    "and the target's profile names no registry to compare. Unless the consumers keep the source's registry, import the schemas: raftlog schema import"
+                );
 
         // A GUID has one meaning in all registries.
         if (await _source.FindAsync(topic, sample) is not { } original)

@@ -15,16 +15,22 @@ public class CopiedSchemaIdTests(LiveCluster live)
     [InlineData(null, null, "")]
     [InlineData(Refund, Charge, "otherSchema")]
     [InlineData(Refund, null, "notInTarget")]
+    [InlineData(Refund, null, "noTargetRegistry", false)]
+    [InlineData(null, null, "", false)]
     [InlineData(null, Charge, "notInSource")]
     public async Task An_id_without_the_same_schema_in_the_target_is_reported_and_copied(
         string? inSource,
         string? inTarget,
-        string code
+        string code,
+        bool targetHasRegistry = true
     )
     {
         var ct = TestContext.Current.CancellationToken;
         await using var source = await EmbeddedBroker.StartAsync(cancellationToken: ct);
-        await using var target = await EmbeddedBroker.StartAsync(cancellationToken: ct);
+        await using var target = await EmbeddedBroker.StartAsync(
+            new() { Alter = targetHasRegistry ? null : static options => options.SchemaRegistry.Port = null },
+            ct
+        );
         var shell = live.UnauthorizedUser();
         await shell.DoAsync($"profile add there -b {target.BootstrapServers}");
         foreach (var (broker, schema) in new[] { (source, inSource), (target, inTarget) })
