@@ -162,7 +162,7 @@ internal static class Problems
         Warning(
             "shareGroups",
             "Only the start offsets of share groups are copied. After the promotion, all records from the first unfinished one are delivered, with new delivery counts.",
-            "Copy their configs with 'raftlog cluster apply --only groups'. Before a planned move, let them finish their records."
+            "Before a planned move, let them finish their records."
         );
 
     internal static MirrorProblem Level8ShareGroups { get; } =
@@ -388,6 +388,20 @@ internal static class Problems
             "offsetsNotCopied",
             $"The group's offsets are not copied: {Phrases.WithPeriod(reason)}",
             "The copy is repeated every few seconds."
+        );
+
+    internal static MirrorProblem GroupConfigsDiffer(IEnumerable<string> names) =>
+        Warning(
+            "groupConfigsDiffer",
+            $"The share group's configs differ from the source's in {Phrases.List(names)}.",
+            "Copy them with 'raftlog cluster export --only groups' and 'raftlog cluster apply'."
+        );
+
+    internal static MirrorProblem GroupConfigsUnknown(string detail) =>
+        Warning(
+            "groupConfigsUnknown",
+            $"The share group's configs are not compared: {Phrases.WithPeriod(detail)}",
+            "Give the mirror's user DescribeConfigs on the group at the source."
         );
 
     internal static MirrorProblem LowerLimit(string name, long source, long own) =>

@@ -33,6 +33,12 @@ internal sealed record GroupSurvey(
     List<(string GroupId, TopicPartition Partition)> Removed
 )
 {
+    /// <summary>The warnings that no action ends, so that only a start and a promotion report them.</summary>
+    internal IEnumerable<MirrorProblem> Notices =>
+        Groups
+            .Where(static each => each.IsShareGroup)
+            .Select(static each => Mirroring.Problems.ShareGroups.For(each.Id));
+
     /// <summary>Leaves out the offsets in these topics, and keeps all groups.</summary>
     internal GroupSurvey Without(IReadOnlySet<string> topics) =>
         this with
@@ -124,7 +130,7 @@ internal sealed class GroupFollower(
                 .. metadata.OfflineCoordinators.Select(static each => Problems.NoSourceCoordinator.For($"{each}")),
                 .. failures.OrderBy(static each => each.Resources[0], StringComparer.Ordinal),
                 .. hidden,
-                .. shares.Select(id => (copiesShares ? Problems.ShareGroups : Problems.Level8ShareGroups).For(id)),
+                .. copiesShares ? await CompareConfigsAsync(shares, ct) : shares.Select(NotCopied),
             ],
             [
                 .. groups.SelectMany(each =>
@@ -182,6 +188,8 @@ internal sealed class GroupFollower(
                 : [];
     }
 
+    private static MirrorProblem NotCopied(string shareGroup) => Problems.Level8ShareGroups.For(shareGroup);
+
     private static List<string> IdsOf(
         List<ListGroupsResponse.ListedGroup> groups,
         Predicate<ListGroupsResponse.ListedGroup> selects
@@ -223,6 +231,38 @@ internal sealed class GroupFollower(
         return !isAll && offsets.Keys.Any(each => promoted.Contains(each.Topic))
             ? await source.ReadOffsetsAsync(groupId, requireStable: true, ct)
             : offsets;
+    }
+
+    /// <summary>Compares the configs that RaftLog has, and that either cluster sets for a group.</summary>
+    private async Task<List<MirrorProblem>> CompareConfigsAsync(List<string> groupIds, CancellationToken ct)
+    {
+        try
+        {
+            List<MirrorProblem> problems = [];
+            foreach (
+                var (id, (error, configs)) in await source.ReadConfigsAsync(groupIds, ct, ConfigResourceType.Group)
+            )
+            {
+                var own = services.Cluster.Image.ConfigsOfGroup(id);
+                List<string> differing =
+                [
+                    .. from known in GroupConfigs.Registry.Definitions
+                    join config in configs on known.Name equals config.Name
+                    where own.GetValueOrDefault(config.Name) is { } value ? value != config.Value : config.IsOverride
+                    select config.Name,
+                ];
+                if (error != ErrorCode.None)
+                    problems.Add(Problems.GroupConfigsUnknown(error.DefaultMessage()).For(id));
+                else if (differing.Count > 0)
+                    problems.Add(Problems.GroupConfigsDiffer(differing).For(id));
+            }
+
+            return problems;
+        }
+        catch (SourceException e)
+        {
+            return [Problems.GroupConfigsUnknown(e.Problem.Message).For(groupIds)];
+        }
     }
 
     /// <summary>Warns of the patterns that may match groups which the source does not list.</summary>

@@ -66,6 +66,7 @@ internal sealed class Preflight(
             select Problems.NoLongerExcluded.For(name),
             .. Unmatched(Severity.Warning, "group", mirror.Groups, found.Listed),
             .. found.Problems,
+            .. found.Notices,
             .. await ListUsersAsync(ct),
             .. await new BrokerComparison(source, services).RunAsync(survey.Metadata, ct),
             .. schemas is null ? [] : await schemas.PreviewAsync(ct),

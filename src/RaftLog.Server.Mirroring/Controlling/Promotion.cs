@@ -93,7 +93,7 @@ internal sealed class Promotion(
             );
         }
 
-        problems.AddRange(found.Problems);
+        problems.AddRange([.. found.Problems, .. found.Notices]);
         problems.AddRange(
             found
                 .Groups.Where(static group => !group.IsEmpty)

@@ -14,7 +14,7 @@ namespace RaftLog.Server.Mirroring.Sources;
 /// </summary>
 internal sealed class SourceCluster : IAsyncDisposable
 {
-    private const int TopicsPerRequest = 200;
+    private const int ResourcesPerRequest = 200;
 
     private readonly ClientCore _client;
     private readonly AdminCalls _calls;
@@ -64,20 +64,21 @@ internal sealed class SourceCluster : IAsyncDisposable
         });
 
     internal async Task<Dictionary<string, (ErrorCode Error, ImmutableArray<SourceConfig> Configs)>> ReadConfigsAsync(
-        IEnumerable<string> topics,
-        CancellationToken ct
+        IEnumerable<string> resources,
+        CancellationToken ct,
+        ConfigResourceType type = ConfigResourceType.Topic
     )
     {
         Dictionary<string, (ErrorCode, ImmutableArray<SourceConfig>)> found = [];
-        foreach (var names in topics.Chunk(TopicsPerRequest))
+        foreach (var names in resources.Chunk(ResourcesPerRequest))
         {
             var request = new DescribeConfigsRequest
             {
                 Resources =
                 [
-                    .. names.Select(static name => new DescribeConfigsRequest.DescribeConfigsResource
+                    .. names.Select(name => new DescribeConfigsRequest.DescribeConfigsResource
                     {
-                        ResourceType = (sbyte)ConfigResourceType.Topic,
+                        ResourceType = (sbyte)type,
                         ResourceName = name,
                         ConfigurationKeys = null,
                     }),
@@ -97,11 +98,13 @@ internal sealed class SourceCluster : IAsyncDisposable
                     select new SourceConfig(
                         config.Name,
                         value,
-                        config.ConfigSource == (sbyte)ConfigSource.TopicOverride
+                        (ConfigSource)config.ConfigSource is ConfigSource.TopicOverride or ConfigSource.GroupOverride
                     );
                 found[result.ResourceName] = (
                     result.ErrorCode,
-                    result.ErrorCode == ErrorCode.None ? WithTimestampLimits([.. configs]) : []
+                    result.ErrorCode != ErrorCode.None ? []
+                    : type == ConfigResourceType.Topic ? WithTimestampLimits([.. configs])
+                    : [.. configs]
                 );
             }
         }

@@ -155,6 +155,28 @@ public class MirrorCheckpointTests
     }
 
     [Fact]
+    public async Task A_queue_causes_a_warning_only_until_its_configs_are_known_to_be_equal()
+    {
+        await using var pair = await MirrorPair.StartAsync();
+        await pair.CreateAsync("jobs", records: 5);
+        await pair.AtSource.DoAsync("queue create workers jobs --from @3");
+        var start = await pair.AtTarget.DoAsync("mirror start kafka -o json");
+        Assert.Contains("shareGroups", MirrorPair.CodesOf(start.Item));
+        Assert.Contains("groupConfigsUnknown", MirrorPair.CodesOf(start.Item));
+
+        await pair.AtSource.DoAsync(
+            $"acl add --user {LiveCluster.MirrorUser} --operation describe-configs --group workers --yes"
+        );
+        Assert.Equal(["workers"], await pair.AwaitProblemAsync("groupConfigsDiffer"));
+
+        pair.AtTarget.Write("groups.yaml", (await pair.AtSource.DoAsync("cluster export --only groups")).Out);
+        await pair.AtTarget.DoAsync("cluster apply groups.yaml --yes");
+        await pair.AtTarget.UntilAsync("mirror status -o json", static status =>
+            MirrorPair.CodesOf(status.Items[0]) is []
+        );
+    }
+
+    [Fact]
     public async Task A_queue_is_not_promoted_without_its_dead_letter_topic()
     {
         await using var pair = await MirrorPair.StartAsync();
