@@ -144,6 +144,9 @@ public static class ClusterFeatures
     /// <summary>The first format level with mirrors in the metadata and in partitions (ADR 0041).</summary>
     public const int MirrorLevel = 8;
 
+    /// <summary>The first format level whose metadata has the time of a mirror's checkpoint (ADR 0041).</summary>
+    public const int MirrorCheckpointLevel = 11;
+
     /// <summary>The first format level with branches in the metadata and in committed offsets (ADR 0044).</summary>
     public const int BranchLevel = 9;
 

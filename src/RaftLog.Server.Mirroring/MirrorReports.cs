@@ -5,7 +5,7 @@ namespace RaftLog.Server.Mirroring;
 /// <param name="Problems">The problems of the source, of topics and of groups.</param>
 /// <param name="Groups">The number of groups whose offsets were copied; null before the first copy.</param>
 /// <param name="GroupsCopiedAtMs">The time at which those offsets were read.</param>
-/// <param name="CheckpointAtMs">The time of the last complete checkpoint; null before this controller's first.</param>
+/// <param name="CheckpointAtMs">The time of the last complete checkpoint; null if none is known.</param>
 internal sealed record ControllerFindings(
     string Source,
     IReadOnlyList<MirrorProblem> Problems,
@@ -80,6 +80,11 @@ internal sealed class MirrorReports(IReadOnlyList<BrokerMirrors> reports, IReadO
             )),
             problems,
             findings?.CheckpointAtMs
+                ?? (
+                    image.TopicsOfMirror(mirror.Source).Any(static topic => topic.IsMirrored)
+                        ? mirror.CheckpointAtMs
+                        : null
+                )
         );
     }
 

@@ -76,7 +76,7 @@ internal sealed class MirrorMetrics
         _checkpointAge = new(
             factory.CreateGauge(
                 "raftlog_mirror_checkpoint_age_seconds",
-                "On the controller, the time since a mirror's last complete checkpoint. +Inf until this controller has completed one.",
+                "On the controller, the time since a mirror's last complete checkpoint. +Inf if none is known.",
                 "source"
             )
         );

@@ -23,6 +23,7 @@ public static class FormatLevels
             Of(record.Type),
             record switch
             {
+                SetMirrorRecord { Mirror.CheckpointAtMs: not null } => MirrorCheckpointLevel,
                 SetTopicConfigsRecord topic => Of(topic.Changes),
                 SetBrokerConfigsRecord broker => Of(broker.Changes),
                 SetGroupConfigsRecord group => Of(group.Changes),

@@ -25,6 +25,9 @@ public sealed record MirrorImage(string Source, string ClusterId)
     /// <summary>True while nothing is copied or created.</summary>
     public bool IsStopped { get; init; }
 
+    /// <summary>The time of a complete checkpoint in Unix ms, which need not be the last; null if none.</summary>
+    public long? CheckpointAtMs { get; init; }
+
     /// <summary>True for the brokers' own topics, which are never mirrored.</summary>
     public static bool IsReserved(string topic) => topic.StartsWith("__", StringComparison.Ordinal);
 

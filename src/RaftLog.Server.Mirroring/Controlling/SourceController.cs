@@ -20,6 +20,9 @@ internal sealed class SourceController(
     /// </summary>
     private const int PausePerDuration = 4;
 
+    /// <summary>Each change of the metadata causes work on every broker, and an upload to the backup.</summary>
+    private const long CheckpointStoreIntervalMs = 300_000;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1);
@@ -213,6 +216,7 @@ internal sealed class SourceController(
 
         var started = services.Time.GetTimestamp();
         var (checkpoints, pause) = (_checkpoints ??= new(source.Name, Link, Link), Interval);
+        var earlierAtMs = checkpoints.CompleteAtMs;
         List<MirrorProblem> problems = [];
         try
         {
@@ -253,9 +257,40 @@ internal sealed class SourceController(
             problems,
             checkpoints.Groups,
             checkpoints.GroupsReadAtMs,
-            checkpoints.CompleteAtMs
+            checkpoints.CompleteAtMs ?? mirror.CheckpointAtMs
         );
         _problems.Log(problems);
+        if (checkpoints.CompleteAtMs is { } completeAtMs)
+            await StoreCheckpointAsync(
+                mirror,
+                completeAtMs,
+                Problems.HasErrors(problems) && completeAtMs == earlierAtMs,
+                ct
+            );
         return pause;
+    }
+
+    /// <summary>
+    /// A later controller cannot complete a checkpoint if the source is lost. An older time only overstates the loss,
+    /// so the time is stored rarely, and when the mirror stalls.
+    /// </summary>
+    private async Task StoreCheckpointAsync(MirrorImage mirror, long atMs, bool isStalled, CancellationToken ct)
+    {
+        if (
+            mirror.CheckpointAtMs is { } stored
+            && (atMs == stored || (!isStalled && Math.Abs(atMs - stored) < CheckpointStoreIntervalMs))
+        )
+            return;
+        try
+        {
+            await services.Cluster.DecideAsync(
+                machine => MirrorDecisions.StoreCheckpoint(machine.Image, mirror, atMs),
+                ct
+            );
+        }
+        catch (MetadataUnavailableException)
+        {
+            // The earlier time stays valid.
+        }
     }
 }

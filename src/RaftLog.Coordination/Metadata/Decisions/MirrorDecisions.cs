@@ -7,7 +7,7 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 /// <summary>The controller's decisions that start, stop and end a mirror (ADR 0041).</summary>
 public static class MirrorDecisions
 {
-    /// <summary>Adds a mirror, or replaces its settings and resumes it.</summary>
+    /// <summary>Adds a mirror, or replaces its settings and resumes it. Its checkpoint may lack new topics.</summary>
     public static Decision<MetadataResult> Start(MetadataImage image, MirrorImage mirror)
     {
         if (image.CheckFormatLevel(ClusterFeatures.MirrorLevel, "Mirroring") is { } tooEarly)
@@ -19,7 +19,7 @@ public static class MirrorDecisions
             ? Reject(
                 $"Source '{mirror.Source}' is now cluster {mirror.ClusterId}, but its mirrored topics come from cluster {earlier.ClusterId}. Correct its bootstrapServers, or promote those topics with --force."
             )
-            : new([new SetMirrorRecord(mirror with { IsStopped = false })], MetadataResult.Done);
+            : new([new SetMirrorRecord(mirror with { IsStopped = false, CheckpointAtMs = null })], MetadataResult.Done);
     }
 
     /// <summary>Pauses a mirror. Its topics stay read-only, and are not created again if they are deleted.</summary>
@@ -27,6 +27,17 @@ public static class MirrorDecisions
         new(
             image.Mirrors.TryGetValue(source, out var mirror) && !mirror.IsStopped
                 ? [new SetMirrorRecord(mirror with { IsStopped = true })]
+                : [],
+            MetadataResult.Done
+        );
+
+    /// <summary>Stores the time of a checkpoint, unless the mirror's selection has changed meanwhile.</summary>
+    public static Decision<MetadataResult> StoreCheckpoint(MetadataImage image, MirrorImage mirror, long atMs) =>
+        new(
+            image.FormatLevel >= ClusterFeatures.MirrorCheckpointLevel
+            && image.Mirrors.GetValueOrDefault(mirror.Source) is { } current
+            && current.HasSelectionOf(mirror)
+                ? [new SetMirrorRecord(current with { CheckpointAtMs = atMs })]
                 : [],
             MetadataResult.Done
         );
@@ -109,6 +120,12 @@ public static class MirrorDecisions
         bool IsExpired(TopicImage topic) =>
             !topic.IsMirrored && nowMs - topic.Mirror?.PromotedAtMs >= TopicMirror.WatchMs;
     }
+
+    private static bool HasSelectionOf(this MirrorImage mirror, MirrorImage other) =>
+        mirror.ClusterId == other.ClusterId
+        && mirror.Topics.SequenceEqual(other.Topics)
+        && mirror.ExcludedTopics.SequenceEqual(other.ExcludedTopics)
+        && mirror.Groups.SequenceEqual(other.Groups);
 
     private static Decision<MetadataResult> Reject(string message) =>
         new([], new MetadataResult(ErrorCode.PolicyViolation, message));

@@ -22,6 +22,9 @@ internal sealed partial class SetMirrorLayout
 
     public partial bool IsStopped { get; set; }
 
+    [Field("0+", Tag = 0)]
+    public partial long CheckpointAtMs { get; set; }
+
     internal static SetMirrorLayout Of(MirrorImage mirror) =>
         new()
         {
@@ -33,6 +36,7 @@ internal sealed partial class SetMirrorLayout
             ReplicationFactor = mirror.ReplicationFactor,
             BytesPerSecondMax = mirror.BytesPerSecondMax,
             IsStopped = mirror.IsStopped,
+            CheckpointAtMs = mirror.CheckpointAtMs ?? 0,
         };
 
     internal SetMirrorRecord ToRecord() =>
@@ -45,6 +49,7 @@ internal sealed partial class SetMirrorLayout
                 ReplicationFactor = ReplicationFactor,
                 BytesPerSecondMax = BytesPerSecondMax,
                 IsStopped = IsStopped,
+                CheckpointAtMs = CheckpointAtMs == 0 ? null : CheckpointAtMs,
             }
         );
 }

@@ -28,24 +28,30 @@ internal sealed class ScenarioCluster
     /// <summary>Starts no broker.</summary>
     /// <param name="seeds">The number of seed brokers; 0 for a standalone broker.</param>
     /// <param name="hasLongTimeouts">Delays elections, and keeps a broker unfenced when it misses heartbeats.</param>
-    internal ScenarioCluster(int seeds, bool hasLongTimeouts = false)
+    /// <param name="source">The cluster to name <c>primary</c> in <c>mirrorSources</c>.</param>
+    internal ScenarioCluster(int seeds, bool hasLongTimeouts = false, ScenarioCluster? source = null)
     {
         _cluster = new SimulatedCluster(CurrentWorld, seeds, Configure)
         {
             Sessions = hasLongTimeouts ? LongSessions : null,
             Log = Log.CreateLogger("broker"),
+            OpenSourceNetwork = source is null ? null : process => new SourceNetwork(source._cluster, process),
         };
 
         void Configure(BrokerOptions options)
         {
             (options.Cluster.Id, options.Cluster.PreferredLeaderDelay) = (ClusterId, TimeSpan.Zero);
             options.Groups[BrokerConfigs.OffsetsTopicNumPartitions] = "10"; // saves CPU time
+            if (source is not null)
+                options.MirrorSources.Add(new() { Name = "primary", BootstrapServers = "broker-1:9092" });
             if (hasLongTimeouts)
                 options.Cluster.ElectionTimeout = TimeSpan.FromSeconds(3);
         }
     }
 
     internal MemoryPeers Network => _cluster.Peers;
+
+    internal AdminClient Operator => field ??= new(new KafkaClient(_cluster, "operator"));
 
     internal RecordedLog Log { get; } = new();
 
