@@ -192,9 +192,7 @@ internal sealed class MirrorService : IAsyncDisposable
             { Promotion: { } promotion } => new(Receipt: await _controller.PromoteAsync(source, promotion, ct)),
             { Offsets: { } offsets } => new(Offsets: await _offsets.WriteAsync(offsets, request.ShareGroups ?? [])),
             { Trims: { } trims } => new(Starts: await TrimAsync(source, trims)),
-            { MinOffsets: { } minOffsets } => new(
-                Problem: await _offsets.RaiseAsync(minOffsets, request.NewPartitions ?? [])
-            ),
+            { MinOffsets: { } minOffsets } => await _offsets.RaiseAsync(minOffsets, request.NewPartitions ?? []),
             { CompactionLimits: { } limits } => LimitCompaction(limits),
             { ListsOffsets: true } => await _offsets.ListAsync(),
             { Probes: true } => await ProbeAsync(source, ct),
@@ -218,7 +216,6 @@ internal sealed class MirrorService : IAsyncDisposable
         [
             .. from partition in led
             let start = partition.Status.LogStartOffset.Value
-            where start > 0
             select new MirroredOffset(partition.Name.Topic, partition.Id.TopicId, partition.Id.Partition, start, ""),
         ];
     }

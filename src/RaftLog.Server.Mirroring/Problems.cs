@@ -232,8 +232,8 @@ internal static class Problems
     internal static MirrorProblem OffsetsNotRaised { get; } =
         Warning(
             "offsetsNotRaised",
-            "A broker did not raise its groups' offsets to the log start offsets. A group whose offset is lower follows auto.offset.reset.",
-            "Before you start the consumers, check their offsets with 'raftlog group lag'."
+            "No leader has responded for these partitions, so a group's offset may be below the log start offset. Such a group follows auto.offset.reset.",
+            "Before you start the consumers, repeat the forced promotion once the partitions have leaders, or check the offsets with 'raftlog group lag'."
         );
 
     internal static MirrorProblem MissingApis { get; } =

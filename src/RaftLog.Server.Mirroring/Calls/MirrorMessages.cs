@@ -53,7 +53,8 @@ internal sealed record MirrorResponse(
     IReadOnlyDictionary<string, List<TopicPartition>>? CopiedOffsets = null,
     MirrorReceipt? Receipt = null,
     IReadOnlyList<MirroredOffset>? Starts = null,
-    IReadOnlyDictionary<string, List<Guid>>? IdleShareGroups = null
+    IReadOnlyDictionary<string, List<Guid>>? IdleShareGroups = null,
+    IReadOnlyList<int>? RaisedShards = null
 );
 
 [JsonSourceGenerationOptions(

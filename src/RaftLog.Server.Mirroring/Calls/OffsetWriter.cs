@@ -1,6 +1,7 @@
 using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.CoordinatorRuntime;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.CoordinatorRuntime.Shares;
 
@@ -80,20 +81,26 @@ internal sealed class OffsetWriter(GroupCoordinator coordinator, ShareStateServi
     }
 
     /// <summary>
-    /// Raises this broker's copied offsets to the log start offsets, and returns the problem, if any.
+    /// Raises this broker's copied offsets to the log start offsets, and names the shards that have done so.
     /// </summary>
     /// <param name="starts">The log start offsets.</param>
     /// <param name="newPartitions">Those of the partitions in which a missing offset is added.</param>
-    internal async Task<MirrorProblem?> RaiseAsync(
+    internal async Task<MirrorResponse> RaiseAsync(
         IReadOnlyList<MirroredOffset> starts,
         IReadOnlyList<MirroredOffset> newPartitions
-    ) =>
-        ProblemOf([
-            .. await DecideInAllShardsAsync((machine, handle) => machine.DecideRaiseMirroredOffsets(handle, starts)),
-            .. await DecideInAllShardsAsync(
-                (machine, handle) => machine.DecideFillMirroredOffsets(handle, newPartitions, services.NowMs)
+    )
+    {
+        var shards = coordinator.LeaderShards.ToList();
+        var problem = ProblemOf([
+            .. await DecideInAsync(shards, (machine, handle) => machine.DecideRaiseMirroredOffsets(handle, starts)),
+            .. await DecideInAsync(shards, (machine, handle) =>
+                machine.DecideFillMirroredOffsets(handle, newPartitions, services.NowMs)
             ),
         ]);
+        return problem is null
+            ? new(RaisedShards: shards.ConvertAll(static shard => shard.Partition.Id.Partition))
+            : new(Problem: problem);
+    }
 
     private static MirrorProblem? ProblemOf(object[] results) =>
         results.OfType<ErrorCode>().ToList() is [var error, ..]
@@ -101,8 +108,14 @@ internal sealed class OffsetWriter(GroupCoordinator coordinator, ShareStateServi
             : null;
 
     private Task<object[]> DecideInAllShardsAsync(Func<GroupMachine, IRequestHandle, GroupDecision> decide) =>
+        DecideInAsync(coordinator.LeaderShards, decide);
+
+    private static Task<object[]> DecideInAsync(
+        IEnumerable<CoordinatorShard> shards,
+        Func<GroupMachine, IRequestHandle, GroupDecision> decide
+    ) =>
         Task.WhenAll(
-            coordinator.LeaderShards.Select(shard =>
+            shards.Select(shard =>
             {
                 var call = new MachineCall(decide);
                 shard.Post(call);

@@ -1,4 +1,3 @@
-using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Configuration;
@@ -17,6 +16,9 @@ internal sealed class MirrorController(
 )
 {
     private static readonly TimeSpan ExpiryInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>A forced promotion waits for elections, but an offline partition must not prevent it.</summary>
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>Null unless this broker is the controller.</summary>
     internal List<ControllerFindings>? Findings =>
@@ -60,7 +62,7 @@ internal sealed class MirrorController(
         return new(!stop.DryRun, topics.ConvertAll(static topic => topic.Name), [], []);
     }
 
-    /// <summary>Promotes once, or returns the obstacles. Repeating it after its success changes nothing.</summary>
+    /// <summary>Promotes once, or returns the obstacles. A forced repetition only raises the offsets again.</summary>
     internal async Task<MirrorReceipt> PromoteAsync(string name, MirrorPromotion promotion, CancellationToken ct)
     {
         var (mirror, patterns) = (Find(name), promotion.Topics ?? []);
@@ -73,7 +75,15 @@ internal sealed class MirrorController(
             (mirror.IsStopped || patterns.Count > 0)
             && MirrorDecisions.TopicsToPromote(services.Cluster.Image, name, patterns).Count == 0
         )
-            return new(!promotion.DryRun, TopicsOf(name, patterns), [], []);
+        {
+            var names = TopicsOf(name, patterns);
+            var promoted = services.Cluster.Image.TopicsOfMirror(name).IntersectBy(names, static topic => topic.Name);
+            var problems = promotion is { Force: true, DryRun: false }
+                ? await RaiseOffsetsAsync(name, [.. promoted], isForced: true, ct)
+                : [];
+            return new(!promotion.DryRun, names, [], problems);
+        }
+
         var sample =
             mirror.IsStopped ? new([], [], [], [Problems.Stopped])
             : sources.TryGetValue(name, out var source) ? await source.VerifyAsync(mirror, promotion, ct)
@@ -81,9 +91,8 @@ internal sealed class MirrorController(
         var isApplied = !promotion.DryRun && (promotion.Force || !Problems.HasErrors(sample.Problems));
         if (isApplied)
         {
-            // Without force, the offsets were just copied, so they are as high as at the source.
-            if (!await TryRaiseOffsetsAsync(name, promotion, ct) && promotion.Force)
-                sample.Problems.Add(Problems.OffsetsNotRaised);
+            var topics = MirrorDecisions.TopicsToPromote(services.Cluster.Image, name, patterns);
+            sample.Problems.AddRange(await RaiseOffsetsAsync(name, topics, promotion.Force, ct));
             var result = await services.Cluster.DecideAsync(
                 machine =>
                     MirrorDecisions.Promote(
@@ -110,28 +119,22 @@ internal sealed class MirrorController(
         );
     }
 
-    /// <summary>A partition trims before its checkpoint if its disk is full, or the source has overtaken it.</summary>
-    private async Task<bool> TryRaiseOffsetsAsync(string source, MirrorPromotion promotion, CancellationToken ct)
+    /// <summary>Without force, the offsets were just copied, so they are as high as at the source.</summary>
+    private async Task<List<MirrorProblem>> RaiseOffsetsAsync(
+        string source,
+        List<TopicImage> topics,
+        bool isForced,
+        CancellationToken ct
+    )
     {
-        var (responses, _) = await calls.BroadcastAsync(new(source, Trims: []), MirrorCalls.BrokerTimeout, ct);
-        var starts = responses.SelectMany(static each => each.Response.Starts ?? []).ToList();
-        var byPartition = starts.ToLookup(static each => new TopicPartition(each.Topic, each.Partition));
-        List<MirroredOffset> newPartitions =
-        [
-            .. from topic in MirrorDecisions.TopicsToPromote(services.Cluster.Image, source, promotion.Topics ?? [])
-            from partition in topic.Partitions
-            let name = new TopicPartition(topic.Name, partition.Index)
-            where promotion.Force && sources.GetValueOrDefault(source)?.HadRecordsAtCheckpoint(name) != true
-            select byPartition[name].FirstOrDefault(new MirroredOffset(topic.Name, topic.Id, partition.Index, 0, "")),
-        ];
-        if (starts.Count + newPartitions.Count == 0)
-            return true;
-        (responses, var missing) = await calls.BroadcastAsync(
-            new(source, MinOffsets: starts, NewPartitions: newPartitions),
-            MirrorCalls.BrokerTimeout,
-            ct
-        );
-        return missing.Count == 0 && responses.TrueForAll(static each => each.Response.Problem is null);
+        var raiser = new OffsetRaiser(source, topics, IsNew, calls, services);
+        var unconfirmed = await raiser.RunAsync(isForced ? LeaderTimeout : TimeSpan.Zero, ct);
+        return isForced && unconfirmed.Count > 0
+            ? [Problems.OffsetsNotRaised.For(unconfirmed.Select(static each => $"{each}"))]
+            : [];
+
+        bool IsNew(TopicPartition name) =>
+            isForced && sources.GetValueOrDefault(source)?.HadRecordsAtCheckpoint(name) != true;
     }
 
     private List<string> TopicsOf(string source, IReadOnlyList<string> patterns) =>

@@ -10,6 +10,8 @@ namespace RaftLog.ClusterSimulator.Tests;
 public sealed class StandbyTests
 {
     private const string Group = "billing";
+    private const string Force = """{"force":true}""";
+    private const long LogStart = 3;
 
     private static readonly TopicPartition Orders = new("orders", 0);
 
@@ -42,6 +44,73 @@ public sealed class StandbyTests
 
             Assert.Null(standby.Image(1).Mirrors["primary"].CheckpointAtMs);
         });
+
+    [Theory]
+    [InlineData("orders")]
+    [InlineData("__consumer_offsets")]
+    public Task A_forced_promotion_waits_for_a_leader_to_raise_the_offsets(string leaderless) =>
+        SimulateAsync(async () =>
+        {
+            var standby = await TrimEarlyAndKillLeaderAsync(leaderless);
+
+            var promotion = ApplyAsync(standby, "promote", Force);
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(2));
+            await standby.StartAsync(4);
+
+            var problems = await promotion;
+            Assert.Equal(LogStart, (await standby.Operator.FetchOffsetAsync(Group, Orders)).CommittedOffset);
+            Assert.DoesNotContain("offsetsNotRaised", problems);
+        });
+
+    [Theory]
+    [InlineData("orders")]
+    [InlineData("__consumer_offsets")]
+    public Task A_forced_promotion_warns_of_an_offline_partition_although_all_brokers_respond(string leaderless) =>
+        SimulateAsync(async () =>
+        {
+            var standby = await TrimEarlyAndKillLeaderAsync(leaderless);
+            standby.Wipe(4);
+            await standby.StartAsync(4);
+
+            Assert.Contains("offsetsNotRaised", await ApplyAsync(standby, "promote", Force));
+        });
+
+    [Theory]
+    [InlineData("orders")]
+    [InlineData("__consumer_offsets")]
+    public Task A_repeated_promotion_raises_the_offsets_that_the_first_could_not(string leaderless) =>
+        SimulateAsync(async () =>
+        {
+            var standby = await TrimEarlyAndKillLeaderAsync(leaderless);
+            Assert.Contains("offsetsNotRaised", await ApplyAsync(standby, "promote", Force));
+            await standby.StartAsync(4);
+
+            Assert.Empty(await ApplyAsync(standby, "promote", Force));
+
+            Assert.Equal(LogStart, (await standby.Operator.FetchOffsetAsync(Group, Orders)).CommittedOffset);
+        });
+
+    /// <summary>Lets the source's log start overtake the copy, and kills a topic's only replica, broker 4.</summary>
+    private static async Task<ScenarioCluster> TrimEarlyAndKillLeaderAsync(string topic)
+    {
+        var (primary, standby) = await StartMirrorAsync();
+        await ApplyAsync(standby, "stop", "{}");
+        await standby.StartAsync(4);
+        await standby.Operator.TryReassignAsync(new(topic, 0), [4]);
+        await EventuallyAsync(async () => await standby.Operator.ReplicasOfAsync(new(topic, 0)) is [4]);
+        for (var i = 0; i < LogStart; i++)
+            await primary.ProduceAsync(Orders.Topic);
+        await primary.Operator.TrimAsync(Orders, LogStart);
+        await ApplyAsync(standby, "start", """{"settings":{"groups":[]}}""");
+        await EventuallyAsync(() =>
+            standby.Brokers.Any(static broker =>
+                broker.Node.Host.TryGet(Orders, out var copy) && copy.Status.LogStartOffset.Value == LogStart
+            )
+        );
+        await ApplyAsync(standby, "stop", "{}");
+        standby.Kill(4);
+        return standby;
+    }
 
     /// <summary>Completes at the first checkpoint, which has one record, and the group's offset 0.</summary>
     private static async Task<(ScenarioCluster Primary, ScenarioCluster Standby)> StartMirrorAsync(

@@ -11,9 +11,4 @@ internal static class OpenFaults
     /// so the start fails as if the old broker were running.
     /// </summary>
     internal const string ReelectionFailsReplacement = "reelection-fails-replacement";
-
-    /// <summary>
-    /// A forced promotion while partitions have no leader leaves offsets below the log start without a warning.
-    /// </summary>
-    internal const string LeaderlessPromotionKeepsLowOffset = "leaderless-promotion-keeps-low-offset";
 }

@@ -1,5 +1,4 @@
 using RaftLog.Admin.Models;
-using RaftLog.ClusterSimulator.Claims;
 using RaftLog.ClusterSimulator.Clients;
 using RaftLog.ClusterSimulator.Runtime;
 
@@ -38,14 +37,12 @@ internal sealed class Failover(Deployment deployment, Operator routine)
             await Api.GetAsync<MirrorList>("mirrors") is { Items: [{ State: MirrorCondition.Promoted }] }
         );
 
-        // The response to a repeated promotion has no problems, not even the unreachable source.
-        if (_forcedProblems is [] || _forcedProblems?.Contains("offsetsNotRaised") == true)
-            await RaiseOffsetsAsync();
-        else if (_forcedProblems?.Contains("noLeader") == true && await RaiseOffsetsAsync() > 0)
-            _world.Fail(
-                new Violation("GroupsReceiveEveryRecord", "a group's offset is below the log start"),
-                OpenFaults.LeaderlessPromotionKeepsLowOffset
+        if (_forcedProblems?.Contains("offsetsNotRaised") == true)
+        {
+            await _standby.RepeatAsync("raising the offsets", async () =>
+                await ApplyAsync("promote", new MirrorPromotion(Force: true)) is { Problems: [] }
             );
+        }
     }
 
     /// <summary>A planned switch loses nothing.</summary>
@@ -84,27 +81,6 @@ internal sealed class Failover(Deployment deployment, Operator routine)
                 ? receipt
                 : null
         );
-
-    /// <summary>Follows the promotion's advice, and moves each group to the log start if it is below.</summary>
-    /// <returns>The number of offsets that were moved.</returns>
-    private async Task<int> RaiseOffsetsAsync()
-    {
-        var (admin, moved) = (_standby.Admin, 0);
-        foreach (var partition in deployment.Swarm.PartitionsOf(Topics.Events))
-        {
-            var start = new PartitionReader(admin.Client, partition, PartitionReader.Earliest);
-            await start.ReadAsync(HealthCheck.RecoveryTimeMax, end: 0);
-            foreach (var group in deployment.Workload.Readers.Except([Application.Queue]))
-            {
-                if ((await admin.FetchOffsetAsync($"{group}", partition)).CommittedOffset >= start.Position)
-                    continue;
-                await admin.CommitAsync($"{group}", partition, start.Position);
-                moved++;
-            }
-        }
-
-        return moved;
-    }
 
     private async Task<bool> TryReadCheckpointAsync()
     {
