@@ -79,6 +79,7 @@ internal sealed class MirrorPromote : Verb
             receipt,
             new Report(
                 LossesOf(partitions, before),
+                AbortedOf(partitions),
                 IsRepeated: before is [_, ..]
                     && before.TrueForAll(static each => each.State == MirrorCondition.Promoted)
             ),
@@ -204,6 +205,19 @@ internal sealed class MirrorPromote : Verb
             },
         };
 
+    private static List<Row> AbortedOf(List<MirrorPartition> partitions) =>
+        [
+            .. from partition in partitions
+            from transaction in partition.Aborted ?? []
+            select new Row
+            {
+                { "topic", partition.Topic },
+                { "partition", partition.Partition },
+                { "producerId", transaction.ProducerId.Value },
+                { "firstOffset", transaction.FirstOffset.Value },
+            },
+        ];
+
     private static void Print(
         MirrorApi api,
         MirrorPromotion request,
@@ -220,6 +234,7 @@ internal sealed class MirrorPromote : Verb
             { "groups", Cell.List(receipt.Groups) },
             { "isForced", request.Force },
             { "partitions", Cell.Table(rows) },
+            { "aborted", Cell.Table(report.Aborted) },
             { "problems", TableOf(receipt.Problems) },
             { "status", status },
         };
@@ -244,6 +259,12 @@ internal sealed class MirrorPromote : Verb
                 "",
                 .. Table.Format(rows, isWide: true),
             ]);
+        if (report.Aborted.Count > 0)
+            lines.AddRange([
+                "",
+                "These open transactions were aborted, although the source may have committed them:",
+                .. Table.Format(report.Aborted, isWide: true),
+            ]);
 
         // A forced promotion overrides the errors, so the text must not suggest that it has failed.
         var problems = receipt.Problems.Select(each =>
@@ -252,5 +273,5 @@ internal sealed class MirrorPromote : Verb
         run.Output.ItemWithMessage("MirrorPromotion", row, [.. lines, .. LinesOf(run, problems)]);
     }
 
-    private sealed record Report(List<Row> Losses, bool IsRepeated);
+    private sealed record Report(List<Row> Losses, List<Row> Aborted, bool IsRepeated);
 }

@@ -112,6 +112,7 @@ internal sealed record MirrorTopic(
 /// <param name="Problem">
 /// The reason that nothing is copied, or that the source has more records after the promotion.
 /// </param>
+/// <param name="Aborted">The transactions that the promotion aborted, as far as the leader still knows them.</param>
 internal sealed record MirrorPartition(
     string Topic,
     int Partition,
@@ -123,11 +124,17 @@ internal sealed record MirrorPartition(
     long? CompleteAt = null,
     Int64Text? LastStableOffset = null,
     int AbortedTransactions = 0,
-    MirrorProblem? Problem = null
+    MirrorProblem? Problem = null,
+    IReadOnlyList<MirrorTransaction>? Aborted = null
 )
 {
     internal bool HasOpenTransaction => LastStableOffset?.Value < EndOffset?.Value;
 }
+
+/// <summary>A transaction that was open in a partition at its promotion.</summary>
+/// <param name="ProducerId">The producer id at the source.</param>
+/// <param name="FirstOffset">The offset of its first record in the partition.</param>
+internal sealed record MirrorTransaction(Int64Text ProducerId, Int64Text FirstOffset);
 
 /// <summary>A problem of a mirror, or an obstacle to its start or promotion.</summary>
 /// <param name="Severity">An error prevents a start and a promotion, unless they are forced.</param>

@@ -110,6 +110,15 @@ public sealed class PartitionMirror
             static () => null
         );
 
+    /// <summary>Lists the transactions that the promotion has aborted, while the replica has them in memory.</summary>
+    public AbortedTransactions ListAbortedByPromotion()
+    {
+        var (state, status) = (State, _partition.Status);
+        return state.AbortedCount == 0 || AbortedScan.IsEvicted(status, state.CopiedEnd)
+            ? AbortedTransactions.None
+            : status.AbortedBetween(state.CopiedEnd, state.CopiedEnd);
+    }
+
     /// <summary>Returns the offset below which the leader may compact.</summary>
     internal Offset CompactableEnd(CompactionSettings settings) =>
         _partition.Settings.IsMirrored ? _compactionLimit?.EndFor(settings) ?? Offset.Zero : End;

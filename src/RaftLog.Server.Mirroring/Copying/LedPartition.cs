@@ -33,13 +33,15 @@ internal sealed record LedPartition(MirrorImage Mirror, TopicMirror Origin, Part
         var (status, state) = (Partition.Status, Partition.Mirror.State);
         var condition = state.Phase switch
         {
+            // The phase includes uncommitted commands, so the abort markers may not be committed yet.
+            MirrorPhase.Promoted when status.LastStableOffset < state.CopiedEnd => MirrorCondition.Promoting,
             MirrorPhase.Promoted => MirrorCondition.Promoted,
             MirrorPhase.None when IsPromoted && !Partition.Settings.IsMirrored => MirrorCondition.Promoted,
             _ when IsPromoted || state.Phase == MirrorPhase.Promoting => MirrorCondition.Promoting,
             MirrorPhase.Failed => MirrorCondition.Failed,
             _ => Mirror.IsStopped ? MirrorCondition.Stopped : MirrorCondition.Starting,
         };
-        var isOver = condition == MirrorCondition.Promoted || state.Phase == MirrorPhase.Promoting;
+        var isOver = condition == MirrorCondition.Promoted || state.Phase >= MirrorPhase.Promoting;
         return new(
             Partition.Name.Topic,
             Partition.Name.Partition,
@@ -48,7 +50,13 @@ internal sealed record LedPartition(MirrorImage Mirror, TopicMirror Origin, Part
             CompleteAt: state.WasComplete ? state.InSyncAtMs : null,
             LastStableOffset: (isOver ? state.CopiedEnd : status.LastStableOffset).Value,
             AbortedTransactions: state.AbortedCount,
-            Problem: condition == MirrorCondition.Failed ? Problems.Diverged(state.Failure) : null
+            Problem: condition == MirrorCondition.Failed ? Problems.Diverged(state.Failure) : null,
+            Aborted:
+            [
+                .. Partition
+                    .Mirror.ListAbortedByPromotion()
+                    .Select(static each => new MirrorTransaction(each.ProducerId, each.FirstOffset.Value)),
+            ]
         );
     }
 }

@@ -122,6 +122,31 @@ public class MirrorPromotionTests
 
     [Fact]
     [Slow(SlowBecause.RealTime)]
+    public async Task A_forced_promotion_names_the_transactions_that_it_aborts_and_leaves_none_open()
+    {
+        await using var pair = await MirrorPair.StartAsync(targetBrokers: 3);
+        await pair.CreateAsync("orders", records: 1);
+        await using var first = pair.Source.Client.CreateProducer<string, string>(new() { TransactionalId = "first" });
+        await using var second = pair.Source.Client.CreateProducer<string, string>(
+            new() { TransactionalId = "second" }
+        );
+        await (await first.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "undecided", ct: Ct);
+        await (await second.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "undecided", ct: Ct);
+        await pair.WriteAsync("orders", records: 1);
+        await pair.MirrorAsync();
+
+        var forced = await pair.AtTarget.DoAsync("mirror promote kafka --force --yes -o json");
+
+        var aborted = forced.Item.GetProperty("aborted").EnumerateArray().ToList();
+        Assert.Equal([1, 2], aborted.Select(static each => each.GetProperty("firstOffset").GetInt64()).Order());
+        Assert.Distinct(aborted.Select(static each => each.GetProperty("producerId").GetInt64()));
+        Assert.Equal(2, (await MirrorPair.ReadAsync(pair.Target, "orders")).Count);
+        var repeated = await pair.AtTarget.DoAsync("mirror promote kafka --force --yes");
+        Assert.Contains("TOPIC PARTITION PRODUCER-ID FIRST-OFFSET", repeated.Rows);
+    }
+
+    [Fact]
+    [Slow(SlowBecause.RealTime)]
     public async Task A_producer_that_was_forgotten_at_the_source_is_reported()
     {
         await using var pair = await MirrorPair.StartAsync();
