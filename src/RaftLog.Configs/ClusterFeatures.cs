@@ -144,9 +144,6 @@ public static class ClusterFeatures
     /// <summary>The first format level with mirrors in the metadata and in partitions (ADR 0041).</summary>
     public const int MirrorLevel = 8;
 
-    /// <summary>The first format level whose metadata has the time of a mirror's checkpoint (ADR 0041).</summary>
-    public const int MirrorCheckpointLevel = 11;
-
     /// <summary>The first format level with branches in the metadata and in committed offsets (ADR 0044).</summary>
     public const int BranchLevel = 9;
 
@@ -158,6 +155,12 @@ public static class ClusterFeatures
 
     /// <summary>The first format level at which recoveries ask the transaction coordinators (ADR 0048).</summary>
     public const int ReconciliationLevel = 11;
+
+    /// <summary>The first format level whose metadata has the time of a mirror's checkpoint (ADR 0041).</summary>
+    public const int MirrorCheckpointLevel = 11;
+
+    /// <summary>The first format level whose metadata has the newest schema ids (ADR 0044).</summary>
+    public const int RecentSchemaIdsLevel = 11;
 
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =

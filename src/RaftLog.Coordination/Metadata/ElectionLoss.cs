@@ -70,7 +70,7 @@ public sealed record ElectionLoss(ReplicaLog Log)
                 ],
                 TopicNames.Schemas =>
                 [
-                    "The newest schemas may be among them. Restart the producers that use the registry, because records with a lost schema id cannot be decoded.",
+                    "The newest schemas may be among them. Records with a lost schema id cannot be decoded, so restart the producers that register schemas.",
                 ],
                 _ => DescribeTransactions(),
             }

@@ -97,6 +97,7 @@ public static class FormatLevels
             MetadataRecordType.Branches or MetadataRecordType.Recovery => BranchLevel,
             MetadataRecordType.RestartLease => RestartLeaseLevel,
             MetadataRecordType.ReplacedDirectory => ReplacedDirectoriesLevel,
+            MetadataRecordType.SchemaId => RecentSchemaIdsLevel,
             _ => throw new ArgumentOutOfRangeException(nameof(type), type, "The record type has no format level."),
         };
 

@@ -122,6 +122,9 @@ public sealed record MetadataImage
     /// <summary>Changes with each rollback and metadata recovery; empty before the first.</summary>
     public Guid RecoveryId { get; internal init; }
 
+    /// <summary>The newest ids of the schema registry, oldest first. Some may be missing.</summary>
+    public ImmutableArray<RecentSchemaId> RecentSchemaIds { get; internal init; } = [];
+
     /// <summary>The mirrors, by the name of their source.</summary>
     public ImmutableSortedDictionary<string, MirrorImage> Mirrors { get; internal init; } =
         ImmutableSortedDictionary.Create<string, MirrorImage>(StringComparer.Ordinal);

@@ -49,6 +49,10 @@ internal static class MetadataReplay
             SetTopicMirrorRecord r => SetTopicMirror(image, r),
             BranchesRecord r => PartitionReplay.Apply(image, r),
             RecoveryRecord r => image with { RecoveryId = r.Id },
+            SchemaIdRecord r => image with
+            {
+                RecentSchemaIds = [.. image.RecentSchemaIds.Append(r.Assigned).TakeLast(RecentSchemaId.CountMax)],
+            },
             RestartLeaseRecord r => image with { RestartLeaseHolder = r.Holder },
             ReplacedDirectoryRecord r => image with
             {

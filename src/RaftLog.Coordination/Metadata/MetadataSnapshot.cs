@@ -78,6 +78,7 @@ internal static class MetadataSnapshot
             records.Add(new BackupRecord(backup));
         if (image.RecoveryId != Guid.Empty)
             records.Add(new RecoveryRecord(image.RecoveryId));
+        records.AddRange(image.RecentSchemaIds.Select(static each => new SchemaIdRecord(each)));
         if (image.NextProducerId > 0)
             records.Add(new AllocateProducerIdsRecord(NodeId.None, image.NextProducerId));
         return records;

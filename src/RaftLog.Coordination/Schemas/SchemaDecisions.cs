@@ -23,6 +23,12 @@ public sealed record Registration(
 {
     /// <summary>The ids that have no stored layout, but whose text has the layout of <see cref="Schema"/>.</summary>
     public IReadOnlyCollection<int> IdsWithSameLayout { get; init; } = [];
+
+    /// <inheritdoc cref="MetadataImage.RecentSchemaIds"/>
+    public IReadOnlyList<RecentSchemaId> RecentIds { get; init; } = [];
+
+    /// <summary>Returns the entry of <see cref="RecentIds"/> for this registration.</summary>
+    public RecentSchemaId AssignedAs(int id) => new(id, Schema.Uuid, Schema.Layout ?? Guid.Empty, History ?? "");
 }
 
 /// <summary>
@@ -70,9 +76,10 @@ public static class SchemaDecisions
             );
 
         var equal = EqualIds(image, registration, isImport);
-        var history = isImport ? image.History : registration.History;
+        var lostId = isImport || equal.Count > 0 ? null : FindLostId(image, registration);
+        var history = isImport || lostId is not null ? image.History : registration.History;
         var lastUsed = history == image.History ? image.HighestId : SkipLostIds(image.HighestId, registration.NowMs);
-        var id = registration.Id ?? (equal.Count > 0 ? equal[0] : Next(lastUsed, "id"));
+        var id = registration.Id ?? lostId ?? (equal.Count > 0 ? equal[0] : Next(lastUsed, "id"));
         if (image.Schemas.ContainsKey(id) && !equal.Contains(id))
             throw NotPermitted($"The id {id} belongs to a different schema, and cannot be overwritten.");
         var last = image.VersionsOf(subject, withDeleted: true).LastOrDefault().Version;
@@ -200,6 +207,19 @@ public static class SchemaDecisions
                         || (isImport && image.Schemas[id].Layout is null)
                     ),
             ];
+
+    /// <summary>Returns the id that the schema had before a recovery, if that id is unused now.</summary>
+    private static int? FindLostId(SchemaImage image, Registration registration)
+    {
+        var wanted = registration.AssignedAs(id: 0);
+        return
+            registration.RecentIds.LastOrDefault(each => (each.Uuid, each.Layout) == (wanted.Uuid, wanted.Layout))
+                is { } last
+            && last.History != wanted.History
+            && !image.Schemas.ContainsKey(last.Id)
+            ? last.Id
+            : null;
+    }
 
     /// <summary>Unchanged parts of an image are shared, so reference equality serves as their revision.</summary>
     internal static bool IsCurrent(SchemaImage image, Registration registration)

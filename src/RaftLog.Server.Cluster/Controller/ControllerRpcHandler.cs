@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Coordination.Metadata.Records;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -39,6 +40,7 @@ internal sealed class ControllerRpcHandler(
     {
         dispatcher.RegisterController(PeerCallKind.RegisterBroker, RegisterBrokerAsync);
         dispatcher.RegisterController(PeerCallKind.BrokerHeartbeat, HeartbeatAsync);
+        dispatcher.RegisterController(PeerCallKind.StoreSchemaId, StoreSchemaIdAsync);
         dispatcher.RegisterController(PeerCallKind.AllocateProducerIds, async (from, _, token) =>
             ProducerIdBlockCodec.Encode(
                 await decider.DecideAsync(
@@ -205,5 +207,21 @@ internal sealed class ControllerRpcHandler(
         var status = group.Status;
         if (status.CanServe)
             sessions?.BeginTerm(status.Term, status.CommitIndex);
+    }
+
+    private async ValueTask<ReadOnlyMemory<byte>> StoreSchemaIdAsync(
+        PeerIdentity from,
+        ReadOnlyMemory<byte> request,
+        CancellationToken cancellationToken
+    )
+    {
+        if (MetadataRecordCodec.Read(request) is not [SchemaIdRecord record])
+            throw new MalformedMessageException("Expected exactly one schema id in the request.");
+        return ResultCodec.Encode(
+            await decider.DecideAsync(
+                _ => new Decision<MetadataResult>([record], MetadataResult.Done),
+                cancellationToken
+            )
+        );
     }
 }

@@ -78,6 +78,9 @@ internal enum PeerCallKind : byte
     /// </summary>
     AcquireRestartLease = 24,
 
+    /// <summary>To the controller: store a new schema id, given as its metadata record. Format level 11.</summary>
+    StoreSchemaId = 25,
+
     /// <summary>To the controller: a forwarded Kafka request that only the controller can handle.</summary>
     ForwardRequest = 32,
 

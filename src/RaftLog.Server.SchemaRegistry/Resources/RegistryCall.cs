@@ -25,6 +25,9 @@ internal sealed class RegistryCall(RegistryRequest request, Dictionary<string, s
     /// <inheritdoc cref="SchemaDecisions.HistoryOf"/>
     internal string? History { get; init; }
 
+    /// <summary>Null in a registry without a cluster.</summary>
+    internal RecentSchemaIds? RecentIds { get; init; }
+
     internal long NowMs { get; init; }
 
     /// <summary>Returns the error for a feature that needs a higher format level than the cluster's, or null.</summary>

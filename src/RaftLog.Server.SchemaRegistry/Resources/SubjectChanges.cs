@@ -50,13 +50,14 @@ internal static class SubjectChanges
             )
             {
                 IdsWithSameLayout = schema.IdsWithSameLayout,
+                RecentIds = call.RecentIds?.All ?? [],
             };
             if (await call.Store.DecideAsync(image => SchemaDecisions.Register(image, registration)) is not { } added)
                 continue;
-            (call.Image, call.Change) = (
-                added.Image,
-                $"version {added.Key.Version} with id {added.Image.IdOf(added.Key)}"
-            );
+            var assigned = added.Image.IdOf(added.Key);
+            if (id is null && !call.Image.Schemas.ContainsKey(assigned) && call.RecentIds is { } recent)
+                await recent.AddAsync(registration.AssignedAs(assigned));
+            (call.Image, call.Change) = (added.Image, $"version {added.Key.Version} with id {assigned}");
             call.Workers.Cache(schema.Stored, schema.Parsed);
             return await RegisteredAsync(call, schema, added.Key);
         }

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Text.Json.Nodes;
 using RaftLog.Admin.Models;
 using RaftLog.ClusterSimulator.Claims;
 using RaftLog.ClusterSimulator.Clients;
@@ -216,6 +218,26 @@ public sealed class ElectionLossTests
         });
 
     [Fact]
+    public Task A_lost_schema_gets_its_id_back_and_no_other_schema_does() =>
+        SimulateAsync(async () =>
+        {
+            await StartAsync(Safe, Safe, isV2: true);
+            await RegisterAsync("int");
+            await Cluster.MoveAsync(new(TopicNames.Schemas, 0), Doomed);
+            await Cluster.StopAsync(3);
+            var (first, second) = (await RegisterAsync("string"), await RegisterAsync("long"));
+            await Cluster.LoseAsync(4, 5);
+            await StartBrokerAsync(3);
+
+            await ElectAsync(new(TopicNames.Schemas, 0));
+            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
+
+            Assert.Equal(first, await RegisterAsync("string"));
+            Assert.True(await RegisterAsync("bytes") > second);
+            Assert.Equal(second, await RegisterAsync("long"));
+        });
+
+    [Fact]
     public Task An_election_stops_if_the_backup_cannot_be_read() =>
         SimulateAsync(async () =>
         {
@@ -265,6 +287,7 @@ public sealed class ElectionLossTests
         {
             options.Transactions["transaction.state.log.num.partitions"] = "1";
             options.TopicDefaults["min.insync.replicas"] = "2";
+            options.SchemaRegistry.Port = 8081;
             options.Tiering.Url = _hasBucket ? "file:///store" : null;
         });
     }
@@ -283,6 +306,21 @@ public sealed class ElectionLossTests
         await Cluster.LoseAsync(4, 5);
         await StartBrokerAsync(3);
         return backup;
+    }
+
+    private async Task<int?> RegisterAsync(string type)
+    {
+        var (client, id) = (Cluster.NewClient("registry"), (int?)null);
+        var call = new HttpCall(
+            "POST",
+            $"/subjects/{type}/versions",
+            new JsonObject { ["schema"] = $"\"{type}\"" }.ToJsonString()
+        );
+        await EventuallyAsync(async () =>
+            await call.SendAsync(client.Cluster, client.Time) is (HttpStatusCode.OK, var body)
+            && (id = (int?)JsonNode.Parse(body)?["id"]) is not null
+        );
+        return id;
     }
 
     private async Task<string> BackUpAsync()

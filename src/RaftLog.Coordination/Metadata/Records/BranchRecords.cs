@@ -16,3 +16,10 @@ public sealed record RecoveryRecord(Guid Id) : MetadataRecord
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.Recovery;
 }
+
+/// <summary>Adds to <see cref="MetadataImage.RecentSchemaIds"/>. Needs format level 11.</summary>
+public sealed record SchemaIdRecord(RecentSchemaId Assigned) : MetadataRecord
+{
+    /// <inheritdoc/>
+    public override MetadataRecordType Type => MetadataRecordType.SchemaId;
+}

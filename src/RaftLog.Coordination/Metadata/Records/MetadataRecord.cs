@@ -109,6 +109,9 @@ public enum MetadataRecordType
 
     /// <summary><see cref="ReplacedDirectoryRecord"/></summary>
     ReplacedDirectory = 81,
+
+    /// <summary><see cref="SchemaIdRecord"/></summary>
+    SchemaId = 88,
 }
 
 /// <summary>One durable change of the cluster's metadata. Immutable.</summary>

@@ -76,3 +76,26 @@ internal sealed partial class RecoveryLayout
 {
     public partial Guid Id { get; set; }
 }
+
+[WireRecord("0", Flexible = "0+", RecordType = 88)]
+internal sealed partial class SchemaIdLayout
+{
+    public partial int Id { get; set; }
+
+    public partial Guid Uuid { get; set; }
+
+    public partial Guid Layout { get; set; }
+
+    public partial string History { get; set; }
+
+    internal static SchemaIdLayout Of(RecentSchemaId assigned) =>
+        new()
+        {
+            Id = assigned.Id,
+            Uuid = assigned.Uuid,
+            Layout = assigned.Layout,
+            History = assigned.History,
+        };
+
+    internal SchemaIdRecord ToRecord() => new(new RecentSchemaId(Id, Uuid, Layout, History));
+}

@@ -120,6 +120,7 @@ public class MetadataRecordCodecTests
         new RecoveryRecord(Guid.AllBitsSet),
         new RestartLeaseRecord(new NodeId(2)),
         new ReplacedDirectoryRecord(new NodeId(2), Guid.AllBitsSet),
+        new SchemaIdRecord(new RecentSchemaId(7, Guid.AllBitsSet, Topic, "history")),
     ];
 
     private static ReportedState State(int leader, int epoch) =>
