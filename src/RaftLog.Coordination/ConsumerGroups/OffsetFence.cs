@@ -64,7 +64,7 @@ internal sealed class OffsetFence(GroupContext context)
         var knowsBranch =
             readers.Contains((caller.ClientHost, isTransactional ? null : caller.ClientId))
             || leaderEpoch >= topic.Partitions.ElementAtOrDefault(key.Partition)?.Survivor?.Epoch.Value
-            || context.Find<Group>(key.GroupId) is { IsEmpty: false, IsRebalancing: false };
+            || context.Find<Group>(key.GroupId) is { MembersCount: > 0, IsRebalancing: false };
         return knowsBranch ? null : stored.Position;
     }
 }

@@ -51,6 +51,17 @@ public sealed class OffsetBranchTests
     }
 
     [Fact]
+    public void A_member_that_begins_to_rejoin_does_not_lift_the_fence()
+    {
+        _bench.Commit(20);
+        Learn(Elected);
+
+        _bench.Join();
+
+        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(25));
+    }
+
+    [Fact]
     public void An_admin_tool_advances_a_rewound_offset_after_it_has_described_the_group()
     {
         _bench.Commit(20);
