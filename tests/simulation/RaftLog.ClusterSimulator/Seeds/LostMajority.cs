@@ -3,6 +3,9 @@ using RaftLog.ClusterSimulator.Claims;
 using RaftLog.ClusterSimulator.Runtime;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.Cluster.Recovery;
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.ClusterSimulator.Seeds;
 
@@ -158,19 +161,32 @@ internal sealed class LostMajority(Deployment deployment)
         _site.Seeds.Add(best.Id);
         _world.Count("procedure MetadataRecovery", $"from broker {best.Id}");
 
-        // A power cut can interrupt the command, which is then run again.
-        for (SimulatedDisk? disk = null; disk != best.Disk; )
-            MetadataRecovery.Recover(
-                disk = best.Disk,
-                $"{best.Id}",
-                World.Epoch + _world.Now,
-                new SeededRandomSource(_world.Random.Fork())
-            );
+        await _site.RepeatAsync("the metadata recovery", () => Task.FromResult(TryRecover(best)));
         isRecovered.SetResult();
         await _world.UntilAsync(() => best.IsReady, HealthCheck.RecoveryTimeMax);
         isLeading.SetResult();
         ReplaceLostBrokers(mayKeepDisks: false);
         _recoverMetadataAt = _world.Now + ControllerWaitMax;
+    }
+
+    /// <summary>Returns false after a power cut, and for the disk errors that the command reports.</summary>
+    private bool TryRecover(Machine machine)
+    {
+        var disk = machine.Disk;
+        try
+        {
+            MetadataRecovery.Recover(
+                disk,
+                $"{machine.Id}",
+                World.Epoch + _world.Now,
+                new SeededRandomSource(_world.Random.Fork())
+            );
+            return disk == machine.Disk;
+        }
+        catch (Exception e) when (e is DiskException or StorageFailedException or StateJournalFailedException)
+        {
+            return false;
+        }
     }
 
     /// <summary>A redrive must notice the loss itself.</summary>
