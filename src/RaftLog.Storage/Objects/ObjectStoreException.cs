@@ -18,4 +18,14 @@ public sealed class ObjectStoreException(string message, Exception? inner = null
     /// <summary>Creates the exception for an object that fails its checksum.</summary>
     public static ObjectStoreException Corrupt(string key) =>
         new($"Object {key} is corrupt: CRC mismatch.") { IsBadObject = true, IsPermanent = true };
+
+    /// <summary>Creates the exception for a store that responds, but not as an object store must.</summary>
+    /// <param name="behaviour">Continues the sentence "The object store".</param>
+    public static ObjectStoreException BrokenContract(string behaviour) =>
+        new(
+            $"The object store {behaviour}. Check that tiering.endpoint is the store's own API, without the bucket's name, and that no proxy changes its requests."
+        )
+        {
+            IsPermanent = true,
+        };
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Runtime.InteropServices;
 using System.Security.Authentication;
@@ -46,11 +47,12 @@ public static class StoreHttp
                 and not (HttpStatusCode.RequestTimeout or HttpStatusCode.Conflict or HttpStatusCode.TooManyRequests)
                 or HttpStatusCode.NotImplemented;
 
-    /// <summary>Creates the exception for a request that got no complete response.</summary>
+    /// <summary>Creates the exception for a request that got no usable response.</summary>
     /// <param name="store">The store's name, which begins a sentence.</param>
     /// <param name="failure">The SDK's exception.</param>
     public static ObjectStoreException Unreachable(string store, Exception failure) =>
-        HandshakeFailure(store, failure)
+        failure.GetBaseException() as ObjectStoreException
+        ?? HandshakeFailure(store, failure)
         ?? new(
             $"{store} cannot be reached: {failure.GetBaseException().Message.TrimEnd('.')}. Check tiering.endpoint and the network.",
             failure
@@ -83,7 +85,23 @@ public static class StoreHttp
         return certificate is X509Certificate2 leaf && chain.Build(leaf);
     }
 
-    /// <summary>Downloads documents in advance, because the SDKs parse them with blocking reads.</summary>
+    /// <summary>HTTP lets a server ignore a range. Its bytes would then look like a corrupt object.</summary>
+    private static bool HasOtherRange(HttpRequestMessage request, HttpResponseMessage response)
+    {
+        var range = request.Headers.TryGetValues("x-ms-range", out var values)
+            ? RangeHeaderValue.Parse(values.First())
+            : request.Headers.Range;
+        if (!response.IsSuccessStatusCode || range?.Ranges.First().From is not { } position)
+            return false;
+        return response.Content.Headers.ContentRange is { } returned
+            ? returned.From != position
+            : response.StatusCode != HttpStatusCode.PartialContent && position > 0;
+    }
+
+    /// <summary>
+    /// Downloads documents in advance, because the SDKs parse them with blocking reads. Rejects the responses that the
+    /// SDKs would misread.
+    /// </summary>
     private sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
     {
         private const int DocumentBytesMax = 64 << 20;
@@ -99,16 +117,18 @@ public static class StoreHttp
                 await response.Content.LoadIntoBufferAsync(DocumentBytesMax, cancellationToken);
 
             // The SDKs would take a login page for an empty listing or a finished upload.
-            if (
-                response
-                is not {
+            var isHtml =
+                response is
+                {
                     StatusCode: HttpStatusCode.OK,
                     Content.Headers: { ContentType.MediaType: "text/html", ContentLength: > 0 }
-                }
-            )
+                };
+            if (!isHtml && !HasOtherRange(request, response))
                 return response;
             response.Dispose();
-            throw new HttpRequestException("the response is an HTML page, as from a proxy or a web server");
+            throw isHtml
+                ? new HttpRequestException("the response is an HTML page, as from a proxy or a web server")
+                : ObjectStoreException.BrokenContract("does not return the requested range of an object");
         }
     }
 }

@@ -63,6 +63,33 @@ public class HttpStoreTests
         Assert.All(errors, static error => Assert.Contains("HTML page", error.Message, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("s3", 200, null)]
+    [InlineData("s3", 206, "bytes 0-8/9")]
+    [InlineData("azure", 200, null)]
+    [InlineData("azure", 206, "bytes 0-8/9")]
+    public async Task Another_range_than_the_requested_one_is_a_fault_of_the_store(
+        string api,
+        int status,
+        string? range
+    )
+    {
+        await using var mock = await MockStore.StartAsync(context =>
+        {
+            (context.Response.StatusCode, context.Response.ContentLength) = (status, Digits.Length);
+            (context.Response.Headers.ContentRange, context.Response.Headers.ETag) = (range, "\"1\"");
+            return context.Response.Body.WriteAsync(Digits).AsTask();
+        });
+        var (store, whole) = (mock.Connect(api), new byte[Digits.Length]);
+
+        await store.ReadAsync("key", 0, whole, Token);
+        var error = await Assert.ThrowsAsync<ObjectStoreException>(() => store.ReadAsync("key", 3, new byte[3], Token));
+
+        Assert.Equal(Digits, whole);
+        Assert.Equal((true, false), (error.IsPermanent, error.IsBadObject));
+        Assert.Contains("requested range", error.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task An_upload_names_the_kms_key()
     {
