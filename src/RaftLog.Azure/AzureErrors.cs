@@ -20,7 +20,7 @@ internal static class AzureErrors
         if (failure is not RequestFailedException { Status: > 0, ErrorCode: var code } response)
             return StoreHttp.Unreachable(store, failure);
         if (code is "BlobNotFound" or "InvalidRange")
-            return ObjectStoreException.Missing(key);
+            return StoreHttp.NotFound(key);
 
         var (status, detail) = ((HttpStatusCode)response.Status, $"{code ?? "no error code"}: {FirstLine(failure)}");
         var credentials = settings switch

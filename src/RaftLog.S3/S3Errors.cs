@@ -13,7 +13,7 @@ internal static class S3Errors
         if (failure is not AmazonServiceException { StatusCode: > 0 and var status, ErrorCode: var code })
             return StoreHttp.Unreachable(store, failure);
         if (code is "NoSuchKey" or "InvalidRange")
-            return ObjectStoreException.Missing(key);
+            return StoreHttp.NotFound(key);
 
         var detail = failure.Message.TrimEnd('.');
         var (accessKey, secretKey) = settings.Keys is null

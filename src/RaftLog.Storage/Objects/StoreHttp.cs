@@ -47,6 +47,12 @@ public static class StoreHttp
                 and not (HttpStatusCode.RequestTimeout or HttpStatusCode.Conflict or HttpStatusCode.TooManyRequests)
                 or HttpStatusCode.NotImplemented;
 
+    /// <summary>Creates the exception for a key that the store does not find. Every folder can be listed.</summary>
+    public static ObjectStoreException NotFound(string key) =>
+        key is "" or [.., '/']
+            ? ObjectStoreException.BrokenContract("treats a listing as a request for an object")
+            : ObjectStoreException.Missing(key);
+
     /// <summary>Creates the exception for a request that got no usable response.</summary>
     /// <param name="store">The store's name, which begins a sentence.</param>
     /// <param name="failure">The SDK's exception.</param>

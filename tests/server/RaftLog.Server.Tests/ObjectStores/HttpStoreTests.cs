@@ -90,6 +90,19 @@ public class HttpStoreTests
         Assert.Contains("requested range", error.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("s3", "NoSuchKey")]
+    [InlineData("azure", "BlobNotFound")]
+    public async Task A_listing_that_is_taken_for_an_object_names_the_endpoint(string api, string code)
+    {
+        await using var mock = await MockStore.StartAsync(context => MockStore.FailAsync(context, 404, code));
+
+        var error = await Assert.ThrowsAsync<ObjectStoreException>(() => mock.Connect(api).ListAsync("a/", Token));
+
+        Assert.False(error.IsBadObject);
+        Assert.Contains("tiering.endpoint", error.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task An_upload_names_the_kms_key()
     {
