@@ -21,6 +21,7 @@ public sealed class ObjectStoreClient(
 )
 {
     private const int Operations = 4;
+    private const int ProbeSlot = Operations;
     private const int Attempts = 7;
     private const int TimeoutsMax = 2;
     private const int ReadAttempts = 3;
@@ -30,12 +31,15 @@ public sealed class ObjectStoreClient(
 
     private readonly Lock _lock = new();
     private readonly (long Requests, long Failures, long Bytes)[] _counts = new (long, long, long)[Operations];
-    private readonly string?[] _failures = new string?[Operations];
+    private readonly string?[] _failures = new string?[Operations + 1];
     private readonly RequestDeadlines _deadlines = new(time);
     private long _checksumFailures;
     private long _retries;
 
-    /// <summary>The cause of the current outage; null if the last request of each type reached the store.</summary>
+    /// <summary>
+    /// The cause of the current outage; null if the last request of each type reached the store, and the last probe
+    /// found no fault.
+    /// </summary>
     public string? Failure => Array.Find(_failures, static failure => failure is not null);
 
     /// <summary>The number of reads that returned corrupt bytes.</summary>
@@ -125,6 +129,22 @@ public sealed class ObjectStoreClient(
         throw ObjectStoreException.Corrupt(key);
     }
 
+    /// <summary>Reads a range of an object that was just uploaded. Any difference is a fault of the store.</summary>
+    public async Task ReadBackAsync(string key, long position, ReadOnlyMemory<byte> expected)
+    {
+        try
+        {
+            await ReadAsync(key, position, new byte[expected.Length], bytes => bytes.SequenceEqual(expected.Span));
+        }
+        catch (ObjectStoreException e) when (e.IsBadObject)
+        {
+            throw ObjectStoreException.BrokenContract($"accepted object {key}, but does not return its bytes");
+        }
+    }
+
+    /// <summary>Begins or ends an outage that the success of other requests does not end.</summary>
+    internal void SetProbeFailure(string? cause) => SetOutage(ProbeSlot, cause);
+
     private async Task SendAsync(ObjectOperation operation, int bytes, Func<CancellationToken, Task> request)
     {
         // Socket buffers hide the progress of an upload's last bytes, and a directory reports no progress at all.
@@ -139,7 +159,7 @@ public sealed class ObjectStoreClient(
             timeouts += failure.InnerException is OperationCanceledException ? 1 : 0;
             if (failure.IsPermanent || attempt == attempts || timeouts == TimeoutsMax)
             {
-                SetOutage(operation, failure.IsBadObject ? null : failure.Message);
+                SetOutage((int)operation, failure.IsBadObject ? null : failure.Message);
                 throw failure;
             }
 
@@ -149,7 +169,7 @@ public sealed class ObjectStoreClient(
                 );
         }
 
-        SetOutage(operation, cause: null);
+        SetOutage((int)operation, cause: null);
     }
 
     /// <summary>Makes one attempt. Returns its failure, or null.</summary>
@@ -196,14 +216,14 @@ public sealed class ObjectStoreClient(
         }
     }
 
-    private void SetOutage(ObjectOperation operation, string? cause)
+    private void SetOutage(int slot, string? cause)
     {
         string? before,
             after;
         lock (_lock)
         {
             before = Failure;
-            _failures[(int)operation] = cause;
+            _failures[slot] = cause;
             after = Failure;
         }
 

@@ -101,7 +101,7 @@ public sealed class RemoteStorage : IDisposable
         if (
             BackupId is not { } id
             || _probe is { IsCompleted: false }
-            || (_probe is not null && Client.Failure is null)
+            || (_probe is not null && _probeFailures.Count == 0 && Client.Failure is null)
         )
             return;
         if (
@@ -128,23 +128,29 @@ public sealed class RemoteStorage : IDisposable
     }
 
     /// <summary>
-    /// Sends one small request of each type, so that partitions need not build objects to detect a recovery.
+    /// Sends one small request of each type, and checks the responses. Partitions therefore need not build objects to
+    /// detect a recovery.
     /// </summary>
     private async Task ProbeAsync(string folder)
     {
         await Task.Yield();
-        var (key, content, hasRead) = (folder + _node, new byte[1], false);
+        var (key, content, hasRead) = (folder + _node, "0123456789"u8.ToArray(), false);
         try
         {
+            const int Position = 3;
             await Client.PutAsync(key, content);
-            await Client.ReadAsync(key, 0, content, static _ => true);
+            await Client.ReadBackAsync(key, Position, content.AsMemory(Position..^Position));
             hasRead = true;
-            await Client.ListAsync(folder);
+            if (!(await Client.ListAsync(folder)).Contains(new StoredObject($"{_node}", content.Length)))
+                throw ObjectStoreException.BrokenContract($"accepted object {key}, but does not list it with its size");
             await Client.DeleteAsync(key);
+            Client.SetProbeFailure(null);
             _probeFailures = default;
         }
-        catch (ObjectStoreException)
+        catch (ObjectStoreException e)
         {
+            if (e.IsPermanent)
+                Client.SetProbeFailure(e.Message);
             _probeFailures = (_probeFailures.Count + 1, Time.GetTimestamp());
         }
 

@@ -51,6 +51,36 @@ public class StoreRequestTests
         Assert.Null(broker.Storage.Client.Failure);
     }
 
+    [Theory]
+    [InlineData(true, null, "does not return its bytes")]
+    [InlineData(false, ObjectOperation.Put, "does not return its bytes")]
+    [InlineData(false, ObjectOperation.List, "does not list it")]
+    public void Wrong_responses_are_an_outage_until_a_probe_passes(
+        bool ignoresRanges,
+        ObjectOperation? ignored,
+        string cause
+    )
+    {
+        using var broker = new TieredBroker();
+        var client = broker.Storage.Client;
+        broker.IgnoresRanges = ignoresRanges;
+        broker.Store.Intercept = (operation, effect, _) =>
+        {
+            if (operation != ignored)
+                effect();
+            return Task.CompletedTask;
+        };
+
+        broker.Pass(10);
+        broker.Finish(client.ListAsync(""));
+        Assert.Matches($"{cause}.*tiering.endpoint", client.Failure);
+
+        (broker.IgnoresRanges, broker.Store.Intercept) = (false, null);
+        broker.Pass(10);
+        Assert.Null(client.Failure);
+        Assert.Equal(["StoreFailed", "StoreRecovered"], broker.Events);
+    }
+
     [Fact]
     public void A_hung_request_is_retried_although_younger_requests_succeed()
     {

@@ -40,7 +40,7 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
             },
             time =>
                 Storage = new RemoteStorage(
-                    new ArchivingStore(Store, Archived),
+                    new FaultyStore(Store, this),
                     options ?? Small,
                     new NodeId(1),
                     time,
@@ -76,6 +76,9 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
 
     /// <summary>The keys that the store refuses to return.</summary>
     internal HashSet<string> Archived { get; } = [];
+
+    /// <summary>True if the store returns an object's first bytes for every range.</summary>
+    internal bool IgnoresRanges { get; set; }
 
     internal TestFolder Folder { get; }
 
@@ -220,7 +223,7 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
             return Task.CompletedTask;
         };
 
-    private sealed class ArchivingStore(MemoryObjectStore inner, HashSet<string> archived) : IObjectStore
+    private sealed class FaultyStore(MemoryObjectStore inner, TieredBroker faults) : IObjectStore
     {
         public Task PutAsync(string key, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
             inner.PutAsync(key, content, cancellationToken);
@@ -231,9 +234,9 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
             Memory<byte> destination,
             CancellationToken cancellationToken
         ) =>
-            archived.Contains(key)
+            faults.Archived.Contains(key)
                 ? Task.FromException(new ObjectStoreException("Archived.") { IsPermanent = true })
-                : inner.ReadAsync(key, position, destination, cancellationToken);
+                : inner.ReadAsync(key, faults.IgnoresRanges ? 0 : position, destination, cancellationToken);
 
         public Task<IReadOnlyList<StoredObject>> ListAsync(string folder, CancellationToken cancellationToken) =>
             inner.ListAsync(folder, cancellationToken);
