@@ -16,6 +16,9 @@ internal sealed class ManifestWriter(LeaderTerm leader)
     /// <summary>The end of that manifest's records. Thread-safe.</summary>
     internal Offset? End => _last?.Content.EndOffset;
 
+    /// <summary>The rows that this manifest lists. Thread-safe.</summary>
+    internal IEnumerable<RemoteObject> Rows => _last?.Content.Catalog.Rows ?? [];
+
     /// <summary>The end of the records in the manifest that the folder had before this leader.</summary>
     internal Offset InheritedEnd { get; private set; }
 

@@ -11,6 +11,9 @@ internal sealed class RequestedBackups(LeaderTerm leader, UploadScheduler upload
 {
     private const int RememberedMax = 4;
 
+    /// <summary>Limits how often one request uploads a partition again to a store that corrupts every object.</summary>
+    private const int RepairsMax = 2;
+
     private readonly Lock _lock = new();
     private readonly List<Run> _runs = [];
 
@@ -32,61 +35,85 @@ internal sealed class RequestedBackups(LeaderTerm leader, UploadScheduler upload
         }
     }
 
+    /// <summary>Every upload is followed by a verification, so a success covers the replacements too.</summary>
     private async Task<string?> AttemptAsync(Run run)
     {
         await Task.Yield();
-        var problem = await BackUpAsync();
-        if (!run.Check.VerifiesChecksums || run.HasVerified)
-            return problem;
-        try
+        for (var isFirst = true; ; isFirst = false)
         {
-            await VerifyAsync();
-        }
-        catch (Exception e) when (e is ObjectStoreException or UploadBlockedException or InvalidDataException)
-        {
-            return problem ?? e.Message;
-        }
-
-        run.HasVerified = true;
-        return run.FoundFault || uploads.Audit.IsDue || uploads.Problem is not null ? await BackUpAsync() : problem;
-
-        Task<string?> BackUpAsync() =>
-            uploads.BackUpAsync(run.End, row =>
-                run.Check.Skipped.Any(each => each.Start <= row.Start.Offset && row.End.Offset <= each.End)
-            );
-
-        async Task VerifyAsync()
-        {
-            // Uploads continue meanwhile. The audit ignores a fault in an object that has left the catalog since.
-            using var slot = await leader.Storage.ChecksumScans.TakeAsync();
-            var objects = new RemoteObjects(leader.Storage, leader.Partition.Id, usesCache: false);
-            var remaining = new Stack<RemoteObject>(leader.Source.Remote.Catalog.Rows.Reverse());
-            while (remaining.TryPop(out var row))
+            var problem = await uploads.BackUpAsync(run.End, run.Skips);
+            if (!run.Check.VerifiesChecksums)
+                return problem;
+            List<RemoteObject> bad;
+            try
             {
-                if (!leader.IsCurrent)
-                    throw new UploadBlockedException("The leader has changed.");
-                try
+                bad = await VerifyAsync(run);
+            }
+            catch (Exception e) when (e is ObjectStoreException or UploadBlockedException or InvalidDataException)
+            {
+                return problem ?? e.Message;
+            }
+
+            if (bad.Count > 0 && ++run.Repairs > RepairsMax)
+                return problem
+                    ?? ObjectStoreException
+                        .BrokenContract(
+                            $"returns corrupt objects even after a repair, such as {bad[0].KeyIn(leader.Partition.Id)}"
+                        )
+                        .Message;
+            bad.ForEach(row => uploads.Audit.Suspect(row.Start.Offset));
+
+            // The first verification may take hours, in which the leader can find other faults.
+            if (bad.Count == 0 && !(isFirst && (uploads.Audit.IsDue || uploads.Problem is not null)))
+                return problem ?? uploads.Audit.Loss;
+        }
+    }
+
+    /// <summary>Reads the objects that the run has not verified. Returns the bad ones that no audit reports.</summary>
+    private async Task<List<RemoteObject>> VerifyAsync(Run run)
+    {
+        // Uploads continue meanwhile. The audit ignores a fault in an object that has left the catalog since.
+        using var slot = await leader.Storage.ChecksumScans.TakeAsync();
+        var objects = new RemoteObjects(leader.Storage, leader.Partition.Id, usesCache: false);
+        var remaining = new Stack<RemoteObject>(
+            uploads.ManifestRows.Union(leader.Source.Remote.Catalog.Rows).Reverse()
+        );
+        List<RemoteObject> bad = [];
+        while (remaining.TryPop(out var row))
+        {
+            if (!leader.IsCurrent)
+                throw new UploadBlockedException("The leader has changed.");
+            try
+            {
+                if (row.IsPage)
                 {
-                    if (row.IsPage)
-                        Array.ForEach([.. (await objects.ReadPageAsync(row)).Reverse()], remaining.Push);
-                    else
-                        await objects.VerifyAsync(row);
+                    Array.ForEach([.. (await objects.ReadPageAsync(row)).Reverse()], remaining.Push);
                 }
-                catch (ObjectStoreException e) when (e.IsBadObject)
+                else if (!run.Verified.Contains((row.Start.Index, row.Nonce)))
                 {
-                    run.FoundFault = true;
-                    uploads.Audit.Suspect(row.Start.Offset);
+                    await objects.VerifyAsync(row);
+                    run.Verified.Add((row.Start.Index, row.Nonce));
                 }
             }
+            catch (ObjectStoreException e) when (e.IsBadObject)
+            {
+                bad.Add(row);
+            }
         }
+
+        return [.. bad.Except(uploads.Audit.Lost.Select(static each => each.Row))];
     }
 
     private sealed record Run(BackupCheck Check, Offset End)
     {
         internal Task<string?>? Attempt { get; set; }
 
-        internal bool HasVerified { get; set; }
+        /// <summary>The data objects that were read back. A replacement has another nonce.</summary>
+        internal HashSet<(LogIndex Start, long Nonce)> Verified { get; } = [];
 
-        internal bool FoundFault { get; set; }
+        internal int Repairs { get; set; }
+
+        internal bool Skips(RemoteObject row) =>
+            Check.Skipped.Any(each => each.Start <= row.Start.Offset && row.End.Offset <= each.End);
     }
 }

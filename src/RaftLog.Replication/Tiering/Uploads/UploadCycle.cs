@@ -40,6 +40,8 @@ internal sealed class UploadCycle
     /// <summary>The end of the records in the newest manifest of this term; null without a valid manifest.</summary>
     internal Offset? BackupEnd => _manifests.End;
 
+    internal IEnumerable<RemoteObject> ManifestRows => _manifests.Rows;
+
     /// <summary>True while objects in other folders remain to be copied.</summary>
     internal bool IsDetaching => _detacher.HasWork;
 

@@ -62,6 +62,9 @@ internal sealed class UploadScheduler(LeaderTerm leader)
 
     internal ObjectAudit Audit => _cycle.Audit;
 
+    /// <summary>The rows that a restore would read. The catalog may have replaced some of them.</summary>
+    internal IEnumerable<RemoteObject> ManifestRows => _cycle.ManifestRows;
+
     internal RequestedBackups Checks
     {
         get

@@ -55,6 +55,35 @@ public class BackupCheckTests
     }
 
     [Fact]
+    public void A_backup_fails_while_the_store_corrupts_the_replacements_too()
+    {
+        using var source = new TieredBroker().Open(Local);
+        source.Store.Intercept = (_, effect, _) =>
+        {
+            var before = source.DataKeys;
+            effect();
+            foreach (var key in source.DataKeys.Except(before))
+                source.Store.Objects[key][100] ^= 1;
+            return Task.CompletedTask;
+        };
+        source.Produce(3);
+        var check = new BackupCheck { Id = Guid.AllBitsSet, VerifiesChecksums = true };
+
+        for (var repeat = 0; repeat < 3; repeat++)
+            Assert.Contains(
+                "even after a repair",
+                source.Finish(source.Partition.Tiering.BackUpAsync(check)),
+                StringComparison.Ordinal
+            );
+        Assert.Equal(3, source.DataKeys.Count);
+
+        source.Store.Intercept = null;
+        Assert.Null(BackUp(source));
+        using var restored = new TieredBroker(source.Store, "b").Restore(Local);
+        Assert.Equal([0, 1, 2], restored.ReadAll());
+    }
+
+    [Fact]
     public void A_store_that_denies_deletions_does_not_fail_the_backup()
     {
         using var source = new TieredBroker().Open(Local);
