@@ -33,14 +33,14 @@ internal sealed class BackupPublisher(
 
     internal static string NewId(string clusterId, Guid random) => $"{clusterId}.{$"{random:N}"[..8]}";
 
-    /// <summary>Uploads the committed metadata now.</summary>
+    /// <summary>Uploads the committed metadata now, and reads it back.</summary>
     /// <exception cref="BackupException">
     /// The cluster cannot use the store, or has to leave its folder and cannot.
     /// </exception>
     internal Task<PublishedBackup> PublishAsync(CancellationToken cancellationToken)
     {
         folder.EndLease();
-        return WriteAsync(cancellationToken);
+        return WriteAsync(readsBack: true, cancellationToken);
     }
 
     /// <summary>
@@ -59,7 +59,7 @@ internal sealed class BackupPublisher(
                 && await HasUploadedAsync(known)
             )
         )
-            await WriteAsync(stopping);
+            await WriteAsync(readsBack: false, stopping);
 
         async Task<bool> HasUploadedAsync(BackupProgress known)
         {
@@ -68,7 +68,7 @@ internal sealed class BackupPublisher(
         }
     }
 
-    private async Task<PublishedBackup> WriteAsync(CancellationToken cancellationToken)
+    private async Task<PublishedBackup> WriteAsync(bool readsBack, CancellationToken cancellationToken)
     {
         using var slot = await _slot.TakeAsync();
         await ClaimFolderAsync(await BeginAsync(cancellationToken), cancellationToken);
@@ -85,7 +85,7 @@ internal sealed class BackupPublisher(
             RestoreDecisions.DefaultsOf(cluster.Configs, image),
             uploaded
         );
-        await metadata.WriteAsync(backup.Id, status.Term, status.CommitIndex, cluster.NewTopicId(), copy);
+        await metadata.WriteAsync(backup.Id, status.Term, status.CommitIndex, cluster.NewTopicId(), copy, readsBack);
         if (backup.Revision.Number > 0)
             await records.WriteAsync(backup.Revision, HistoryRecords.HistoryOf(backup.Id, image, copy.TimeMs));
         _last = new Published(copy, status.Term, _collectedAt = time.GetTimestamp());

@@ -101,10 +101,15 @@ internal sealed class BackupRun(IClusterMetadata cluster, BackupFolder folder, I
             where wanted?.Contains(id) != false && (isUploaded || byPartition.Contains(id))
             where byPartition[id].All(static each => each.Problem is not null)
             select byPartition[id].MaxBy(static each => each.Lost is not null)
-                ?? new PartitionUpload(
-                    id,
-                    failures.GetValueOrDefault(partition.Leader, "The partition has no reachable leader.")
-                ),
+                ?? new PartitionUpload(id, FailureOf(partition) ?? "The partition has no reachable leader."),
         ];
+
+        // The metadata may not name the leader yet.
+        string? FailureOf(PartitionImage partition) =>
+            partition
+                .Replicas.Prepend(partition.Leader)
+                .Where(failures.ContainsKey)
+                .Select(broker => failures[broker])
+                .FirstOrDefault();
     }
 }

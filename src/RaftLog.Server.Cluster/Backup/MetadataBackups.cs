@@ -36,8 +36,21 @@ internal sealed class MetadataBackups(ObjectStoreClient store, ConfigLookup conf
             : null;
 
     /// <summary>Uploads a copy under a name that sorts after those of earlier controllers and earlier images.</summary>
-    internal Task WriteAsync(string id, Term term, LogIndex index, Guid random, BackedUpMetadata copy) =>
-        store.PutAsync($"{FolderOf(id)}{PositionOf(term, index)}-{copy.TimeMs:D15}-{random:N}{Suffix}", copy.ToBytes());
+    internal async Task WriteAsync(
+        string id,
+        Term term,
+        LogIndex index,
+        Guid random,
+        BackedUpMetadata copy,
+        bool readsBack = false
+    )
+    {
+        var key = $"{FolderOf(id)}{PositionOf(term, index)}-{copy.TimeMs:D15}-{random:N}{Suffix}";
+        var content = copy.ToBytes();
+        await store.PutAsync(key, content);
+        if (readsBack)
+            await store.ReadBackAsync(key, 0, content);
+    }
 
     /// <summary>Reads the newest intact copy. <paramref name="problems"/> receives the corrupt copies.</summary>
     /// <exception cref="BackupException">There is no such backup.</exception>

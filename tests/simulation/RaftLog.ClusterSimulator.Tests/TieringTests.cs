@@ -105,6 +105,31 @@ public sealed class TieringTests
             Assert.Contains("the same tiering.url", receipt, StringComparison.Ordinal);
         });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_backup_fails_if_the_store_drops_or_corrupts_the_metadata(bool drops) =>
+        SimulateAsync(async () =>
+        {
+            var store = new MemoryObjectStore();
+            store.Intercept = (operation, effect, _) =>
+            {
+                if (!drops || operation != ObjectOperation.Put)
+                    effect();
+                foreach (var each in store.Objects.Where(static each => Path.GetExtension(each.Key) == ".metadata"))
+                    Array.Clear(each.Value);
+                return Task.CompletedTask;
+            };
+            var broker = await StartAsync(new ScenarioCluster(seeds: 0), 1, store);
+            using var client = broker.Connect();
+            await client.CreateTopicAsync("t", 1);
+
+            var response = await broker.SendAsync(HttpMethod.Post, "/api/v1/backups", "{}");
+
+            Assert.Matches("does not return its bytes.*tiering.endpoint", response.Text);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, response.Status);
+        });
+
     private static Task<ScenarioBroker> StartAsync(ScenarioCluster cluster, int id, MemoryObjectStore store)
     {
         cluster.MachineOf(id).OwnStore = store;
