@@ -22,6 +22,8 @@ namespace RaftLog.Server.AdminApi.FanOut;
 internal sealed class BackupCalls : IBackupPeers
 {
     private static readonly TimeSpan ProgressTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ControllerRetryDelay = TimeSpan.FromMilliseconds(500);
 
     private readonly ClusterBackup? _backup;
     private readonly IClusterMetadata _cluster;
@@ -47,8 +49,21 @@ internal sealed class BackupCalls : IBackupPeers
     /// <inheritdoc/>
     public async Task<PublishedBackup> PublishAsync(CancellationToken cancellationToken)
     {
-        var result = await CallAsync(_cluster.Controller, new BackupStep(UploadsMetadata: true), cancellationToken);
-        return new PublishedBackup(result.BackupId ?? "", result.MetadataTimeMs ?? 0, result.Revision);
+        var started = _time.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await PublishOnceAsync(cancellationToken);
+            }
+            catch (ApiException e)
+                when (e.Code is ErrorCode.NotController or ErrorCode.BrokerNotAvailable or ErrorCode.RequestTimedOut
+                    && _time.GetElapsedTime(started) < ControllerTimeout
+                )
+            {
+                await Task.Delay(ControllerRetryDelay, _time, cancellationToken);
+            }
+        }
     }
 
     /// <inheritdoc/>
@@ -136,6 +151,19 @@ internal sealed class BackupCalls : IBackupPeers
     /// <exception cref="ApiException">The broker does not respond, or the step failed.</exception>
     internal Task<BackupStepResult> CallAsync(NodeId broker, BackupStep step, CancellationToken cancellationToken) =>
         SendAsync(broker, step, AdminContract.BackupTimeout, cancellationToken);
+
+    private async Task<PublishedBackup> PublishOnceAsync(CancellationToken cancellationToken)
+    {
+        var result = await CallAsync(_cluster.Controller, new BackupStep(UploadsMetadata: true), cancellationToken);
+        var published = new PublishedBackup(result.BackupId ?? "", result.MetadataTimeMs ?? 0, result.Revision);
+        return await RequireStore().Folder.WaitForMetadataAsync(published.IsKnownTo)
+            ? published
+            : throw new ApiException(
+                StatusCodes.Status409Conflict,
+                ErrorCode.NotController,
+                $"The metadata of broker {_cluster.SelfId} is behind the controller's. Retry, or use another broker."
+            );
+    }
 
     private async Task<BackupStepResult> SendAsync(
         NodeId broker,

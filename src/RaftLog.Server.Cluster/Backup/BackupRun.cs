@@ -1,6 +1,5 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
-using RaftLog.Protocol;
 
 namespace RaftLog.Server.Cluster.Backup;
 
@@ -13,7 +12,7 @@ internal sealed record BackupVerdict(string Id, MetadataImage Image, IReadOnlyLi
 /// <summary>
 /// Backs up the cluster now. A partition counts as complete only if its leader has found it in the store.
 /// </summary>
-internal sealed class BackupRun(IClusterMetadata cluster, BackupFolder folder, IBackupPeers peers, TimeProvider time)
+internal sealed class BackupRun(IClusterMetadata cluster, IBackupPeers peers, TimeProvider time)
 {
     /// <summary>
     /// A backup is repeated for this long, to outlast elections and transactions that are about to end.
@@ -22,17 +21,16 @@ internal sealed class BackupRun(IClusterMetadata cluster, BackupFolder folder, I
     private static readonly TimeSpan RetryDelayMin = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(2);
 
-    /// <exception cref="BackupException">This broker's metadata is outdated.</exception>
     internal async Task<BackupVerdict> RunAsync(UploadOrder order, CancellationToken cancellationToken)
     {
         order = order.CheckId == Guid.Empty ? order with { CheckId = cluster.NewTopicId() } : order;
-        var published = await PublishAsync(cancellationToken);
+        var published = await peers.PublishAsync(cancellationToken);
         var incomplete = await UploadAsync(published, order, cancellationToken);
         var started = time.GetTimestamp();
         for (var attempt = 0; ; attempt++)
         {
             // The metadata is uploaded last too, so that a restore knows how far each partition has come.
-            (var previous, published) = (published, await PublishAsync(cancellationToken));
+            (var previous, published) = (published, await peers.PublishAsync(cancellationToken));
             var isLate = time.GetElapsedTime(started) >= RetryTime;
             if (published.Id != previous.Id)
             {
@@ -51,17 +49,6 @@ internal sealed class BackupRun(IClusterMetadata cluster, BackupFolder folder, I
             var rest = order with { Partitions = repeated.ConvertAll(static each => each.Partition) };
             incomplete = [.. incomplete.Except(repeated), .. await UploadAsync(published, rest, cancellationToken)];
         }
-    }
-
-    private async Task<PublishedBackup> PublishAsync(CancellationToken cancellationToken)
-    {
-        var published = await peers.PublishAsync(cancellationToken);
-        return await folder.WaitForMetadataAsync(published.IsKnownTo)
-            ? published
-            : throw new BackupException(
-                ErrorCode.NotController,
-                $"The metadata of broker {cluster.SelfId} is behind the controller's. Retry, or use another broker."
-            );
     }
 
     /// <summary>Asks every broker to upload, and returns the partitions that no leader has completed.</summary>

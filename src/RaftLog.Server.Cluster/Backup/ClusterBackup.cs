@@ -97,7 +97,6 @@ internal sealed class ClusterBackup
     internal Task<BackupVerdict> BackUpAsync(UploadOrder order, CancellationToken cancellationToken) =>
         new BackupRun(
             _cluster,
-            Folder,
             Peers ?? throw new BackupException(ErrorCode.BrokerNotAvailable, "The broker is starting."),
             _time
         ).RunAsync(order, cancellationToken);

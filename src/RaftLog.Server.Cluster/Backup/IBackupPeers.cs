@@ -6,7 +6,10 @@ namespace RaftLog.Server.Cluster.Backup;
 /// <summary>Calls the <see cref="ClusterBackup"/> of a broker, which may be this broker.</summary>
 internal interface IBackupPeers
 {
-    /// <summary>Calls <see cref="BackupPublisher.PublishAsync"/> on the controller.</summary>
+    /// <summary>
+    /// Calls <see cref="BackupPublisher.PublishAsync"/> on the controller, and waits until this broker's metadata has
+    /// the result. The call is safe to repeat, so it is retried during a controller failover.
+    /// </summary>
     Task<PublishedBackup> PublishAsync(CancellationToken cancellationToken);
 
     /// <summary>Calls <see cref="LeaderBackups.UploadAsync"/>.</summary>

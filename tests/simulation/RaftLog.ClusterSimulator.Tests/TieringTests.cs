@@ -130,6 +130,35 @@ public sealed class TieringTests
             Assert.Equal(HttpStatusCode.ServiceUnavailable, response.Status);
         });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_backup_outlasts_a_controller_that_stalls_or_fails(bool stalls) =>
+        SimulateAsync(async () =>
+        {
+            var (cluster, store) = (new ScenarioCluster(3), new MemoryObjectStore());
+            int[] ids = [1, 2, 3];
+            await Task.WhenAll(ids.Select(id => StartAsync(cluster, id, store)));
+            await cluster.CreateAsync("t", ids);
+            var controller = await cluster.ControllerAsync();
+            var asked = ids.First(id => id != controller);
+            if (stalls)
+            {
+                foreach (var id in ids.Except([asked]))
+                    cluster.MachineOf(id).Pause(TimeSpan.FromSeconds(5));
+                await EventuallyAsync(() => cluster[asked].Member.Metadata.Controller.IsNone);
+            }
+            else
+            {
+                cluster.Kill(controller);
+            }
+
+            var response = await cluster[asked].SendAsync(HttpMethod.Post, "/api/v1/backups", "{}");
+
+            Assert.True(response.Status == HttpStatusCode.OK, response.Text);
+            Assert.Equal(0, JsonSerializer.Deserialize(response.Text, ApiJson.Default.BackupReceipt)?.Incomplete.Count);
+        });
+
     private static Task<ScenarioBroker> StartAsync(ScenarioCluster cluster, int id, MemoryObjectStore store)
     {
         cluster.MachineOf(id).OwnStore = store;
