@@ -58,8 +58,9 @@ internal sealed class BrokerRegistration(
 
     /// <summary>
     /// Registers the broker. Waits indefinitely for a controller. If another process is registered with the same broker
-    /// id, waits a limited time for that process's session to expire. That wait starts again with each controller,
-    /// because a new controller renews every session.
+    /// id, waits a limited time for that process's session to expire. That wait starts again with each election,
+    /// which renews every session. The controller then responds with NOT_CONTROLLER until that process sends a
+    /// heartbeat or is fenced.
     /// </summary>
     /// <exception cref="BrokerStartException">The cluster rejects this broker.</exception>
     internal async Task RegisterAsync(BrokerImage broker, CancellationToken cancellationToken)
@@ -73,7 +74,7 @@ internal sealed class BrokerRegistration(
                 return;
             if (result.Error is not (ErrorCode.DuplicateBrokerRegistration or ErrorCode.NotController))
                 throw RejectionError(result);
-            if (controller.IsNone || controller != rejectedBy)
+            if (result.Error == ErrorCode.NotController || controller.IsNone || controller != rejectedBy)
                 (rejectedBy, rejectedSince) = (controller, time.GetTimestamp());
             else if (time.GetElapsedTime(rejectedSince) > options.DuplicateRegistrationTimeout)
                 throw RejectionError(result);
@@ -169,7 +170,7 @@ internal sealed class BrokerRegistration(
             var result = ResultCodec.Decode(response.Response);
             if (result.Succeeded)
                 RegisteredAt = response.Index;
-            if (result.Error == ErrorCode.DuplicateBrokerRegistration)
+            if (result.Error is ErrorCode.DuplicateBrokerRegistration or ErrorCode.NotController)
                 ControllerLog.RegistrationRefused(logger, result.Error, result.Message ?? "");
             return (result, response.Controller);
         }

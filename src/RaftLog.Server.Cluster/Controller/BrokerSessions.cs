@@ -48,6 +48,13 @@ internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
         }
     }
 
+    /// <summary>True if a process has registered as the broker, or sent its heartbeat, in this term.</summary>
+    internal bool HasSession(NodeId node)
+    {
+        lock (_lock)
+            return _sessions.ContainsKey(node);
+    }
+
     /// <summary>
     /// Forgets the previous process's consent to a new format level, before a registration takes effect.
     /// </summary>

@@ -143,6 +143,13 @@ internal sealed class ControllerRpcHandler(
             m => m.DecideRegisterBroker(broker with { IsFenced = StartsFenced(m.Image, broker) }),
             cancellationToken
         );
+
+        // Each term begins with a grace period, in which an unfenced broker need not be running.
+        if (result.Error == ErrorCode.DuplicateBrokerRegistration && sessions?.HasSession(broker.Id) == false)
+            result = new MetadataResult(
+                ErrorCode.NotController,
+                $"The controller was just elected, and does not know yet whether the previous broker {broker.Id} is running."
+            );
         if (!result.Succeeded)
             return ResultCodec.Encode(result);
         sessions?.Registered(broker.Id, incarnation, state.CommittedIndex);

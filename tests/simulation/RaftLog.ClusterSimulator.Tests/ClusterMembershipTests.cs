@@ -289,6 +289,41 @@ public sealed class ClusterMembershipTests
         });
 
     [Fact]
+    public Task A_wiped_broker_keeps_waiting_while_the_same_controller_is_elected_again() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await ScenarioCluster.FormedAsync(2);
+            await cluster.StartAsync(3);
+            var controller = await cluster.ControllerAsync();
+            var metadata = cluster[controller].Member.Metadata;
+            cluster.Wipe(3);
+            var start = cluster.StartAsync(3);
+
+            // Each term is too short to fence the old broker. An unreplicated entry lets only the controller win.
+            for (var term = 0; term < 5; term++)
+            {
+                await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(2));
+                cluster.Network.Isolate(1, 2);
+                var topic = new NewTopic
+                {
+                    Name = $"t{term}",
+                    Id = SeededRandom.NewTopicId(),
+                    Assignments = [new(0, [controller])],
+                };
+                await Assert.ThrowsAsync<MetadataUnavailableException>(() =>
+                    metadata.DecideAsync(
+                        machine => machine.DecideCreateTopics([topic], validateOnly: false),
+                        TestContext.Current.CancellationToken
+                    )
+                );
+                cluster.Network.Heal();
+                Assert.Equal(controller, await cluster.ControllerAsync());
+            }
+
+            Assert.True((await start.WithTimeoutAsync()).Member.IsUnfenced);
+        });
+
+    [Fact]
     public Task A_second_process_with_the_id_of_a_live_broker_causes_no_election() =>
         SimulateAsync(async () =>
         {

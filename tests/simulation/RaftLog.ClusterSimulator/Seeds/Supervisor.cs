@@ -1,5 +1,4 @@
 using RaftLog.ClusterSimulator.Brokers;
-using RaftLog.ClusterSimulator.Claims;
 using RaftLog.ClusterSimulator.Runtime;
 
 namespace RaftLog.ClusterSimulator.Seeds;
@@ -32,10 +31,7 @@ internal sealed class Supervisor(SimulatedCluster cluster, Swarm swarm)
 
                 // A new broker has no reserve yet, so it cannot start on a full disk.
                 if (process.Started.IsCompletedSuccessfully || machine.Disk.Counters.FullWrites == 0)
-                    _world.Fail(
-                        new Violation("BrokersKeepRunning", $"broker {machine.Id}: {e.Message}"),
-                        OpenFaultOf(process, e)
-                    );
+                    _world.Fail("BrokersKeepRunning", $"broker {machine.Id}: {e}");
                 _world.Count("start fails", $"broker {machine.Id}: {e.Message}");
                 machine.Kill();
                 await HoldAsync(machine, () => _world.DelayAsync(TimeSpan.FromSeconds(1)));
@@ -58,9 +54,4 @@ internal sealed class Supervisor(SimulatedCluster cluster, Swarm swarm)
         _holds[machine]--;
         Start(machine);
     }
-
-    private static string? OpenFaultOf(BrokerProcess process, Exception failure) =>
-        process.Started.IsFaulted && failure.Message.Contains("is live with data directory", StringComparison.Ordinal)
-            ? OpenFaults.ReelectionFailsReplacement
-            : null;
 }
