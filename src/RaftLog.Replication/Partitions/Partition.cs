@@ -102,6 +102,7 @@ public sealed class Partition : IReplicaListener
             log,
             commands,
             replica.Reads,
+            replica.MissingSegments,
             state,
             state.Remote,
             replica.Compaction,

@@ -10,7 +10,8 @@ namespace RaftLog.Replication.Replicas;
 /// </summary>
 /// <remarks>
 /// The leader also announces a trim that has failed to commit for an interval. That is safe because a trim covers only
-/// committed records whose deletion was requested. If the trim is then lost, the replica is refilled.
+/// committed records whose deletion was requested. If the trim is then lost, the replica is refilled. Without a source
+/// for that, the deleted offsets are skipped.
 /// </remarks>
 internal sealed class TrimNotices(RaftNode node, RaftMembers members, MessageSender sender, int intervalTicks)
 {

@@ -2,6 +2,7 @@ using RaftLog.Primitives;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Replication.State;
 using RaftLog.Storage.Log;
 
@@ -12,6 +13,7 @@ internal sealed class TieredLog(
     ReplicatedLog log,
     ReplicatedCommands commands,
     ConfirmedReads reads,
+    MissingSegments missing,
     IPartitionState state,
     RemoteState remote,
     ReplicaCompactionTracker tracker,
@@ -52,6 +54,18 @@ internal sealed class TieredLog(
         var isInTerm = false;
         if (!await commands.SubmitAsync(_ => (isInTerm = log.Term == term) ? decide() : null) || !isInTerm)
             throw new UploadBlockedException("The leader is changing, or cannot write to its log.");
+    }
+
+    /// <inheritdoc cref="MissingSegments.MayExistElsewhere"/>
+    internal async Task<bool> MayOthersHaveOlderSegmentsAsync(Term term)
+    {
+        var mayExist = true;
+        await RunAsync(term, () =>
+        {
+            mayExist = missing.MayExistElsewhere;
+            return null;
+        });
+        return mayExist;
     }
 
     /// <summary>

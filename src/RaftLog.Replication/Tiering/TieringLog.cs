@@ -83,4 +83,11 @@ internal static partial class TieringLog
         Offset last,
         string key
     );
+
+    [LoggerMessage(
+        6521,
+        LogLevel.Error,
+        "Offsets {First} to {Last} of {Partition} were skipped, because their segments were deleted before their upload. If a crash interrupted a trim, repeat the trim"
+    )]
+    internal static partial void HoleSkipped(ILogger logger, TopicPartition partition, Offset first, Offset last);
 }

@@ -73,7 +73,7 @@ internal sealed class EntryCopier(
         var ((topic, index), first) = (partition.Name, _log.FirstOffset);
         throw new UploadBlockedException(
             first > Offset.Max(source.Remote.Catalog.End.Offset, partition.Status.LogStartOffset)
-                ? $"Offsets {Next.Offset} to {first - 1} are neither in the leader's log nor in its list of objects, as after an unclean election. To read them from an earlier backup: raftlog topic restore {topic} --as NEW --before TIME. To give up all records before them, and resume the uploads: raftlog topic trim {topic} -p {index} --before @{first}"
+                ? $"Offsets {Next.Offset} to {first - 1} are neither in the leader's log nor in its list of objects, as after an unclean election or an interrupted trim. First start any replica that is down, because it may have them. To read them from an earlier backup: raftlog topic restore {topic} --as NEW --before TIME. To give up all records before them, and resume the uploads: raftlog topic trim {topic} -p {index} --before @{first}"
                 : $"Offset {Next.Offset} is next to be uploaded, but the leader's log starts at {first}."
         );
     }

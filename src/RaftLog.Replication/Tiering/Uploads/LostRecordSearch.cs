@@ -48,7 +48,7 @@ internal sealed class LostRecordSearch(LeaderTerm leader, RemoteCatalog catalog)
                 .FirstOrDefault(leader.Log.EndOffset);
             foreach (var stored in term.Take(ObjectsPerTerm))
             {
-                var end = await ReadEndAsync(stored, TailBytes) ?? await ReadEndAsync(stored, TailBytesMax);
+                var end = await ReadEndAsync(leader.Folder, stored);
 
                 // An unreadable object is kept until its term has expired.
                 if (
@@ -62,14 +62,39 @@ internal sealed class LostRecordSearch(LeaderTerm leader, RemoteCatalog catalog)
         return null;
     }
 
+    /// <summary>True if an unlisted object of the cluster or of its sources may end after the catalog.</summary>
+    /// <param name="inventory">The inventory of the catalog.</param>
+    /// <param name="own">The cluster's history.</param>
+    internal async Task<bool> MayHaveLaterRecordsAsync(ObjectInventory inventory, BackupHistory own)
+    {
+        foreach (var folder in own.Sources.Add(own.Id).Select(id => RemoteKeys.Folder(id, leader.Partition.Id)))
+        {
+            var terms =
+                from stored in await inventory.ListAsync(folder)
+                where stored.Name.EndsWith(RemoteKeys.DataSuffix, StringComparison.Ordinal)
+                where !inventory.Listed.Contains(folder + stored.Name)
+                group stored by RemoteKeys.TermOf(stored.Name);
+            foreach (var stored in terms.SelectMany(static term => term.TakeLast(ObjectsPerTerm)))
+            {
+                if (await ReadEndAsync(folder, stored) is not { } end || end > catalog.End.Offset)
+                    return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>The previous leader may have deleted the object since the listing.</summary>
     private async Task<bool> IsStoredAsync(StoredObject stored) =>
         (await leader.Storage.Client.ListAsync(leader.Folder)).Contains(stored);
 
+    private async Task<Offset?> ReadEndAsync(string folder, StoredObject stored) =>
+        await ReadEndAsync(folder, stored, TailBytes) ?? await ReadEndAsync(folder, stored, TailBytesMax);
+
     /// <summary>Returns an object's end offset; null if its last bytes contain no intact footer.</summary>
-    private async Task<Offset?> ReadEndAsync(StoredObject stored, int tailBytes)
+    private async Task<Offset?> ReadEndAsync(string folder, StoredObject stored, int tailBytes)
     {
-        var key = leader.Folder + stored.Name;
+        var key = folder + stored.Name;
         var tail = new byte[Math.Min(stored.Bytes, tailBytes)];
         ObjectFooter? footer = null;
         try

@@ -21,6 +21,7 @@ internal sealed class UploadCycle
     private readonly ObjectUploader _uploader;
     private readonly ManifestWriter _manifests;
     private readonly ObjectDetacher _detacher;
+    private readonly HoleRepair _holes;
 
     internal UploadCycle(LeaderTerm leader)
     {
@@ -28,6 +29,7 @@ internal sealed class UploadCycle
         _uploader = new ObjectUploader(leader, _editor);
         Audit = new ObjectAudit(leader, _editor, _uploader);
         _detacher = new ObjectDetacher(leader, _editor, Audit);
+        _holes = new HoleRepair(leader, _editor);
         Sweeper = new ObjectSweeper(leader, _editor);
     }
 
@@ -83,6 +85,7 @@ internal sealed class UploadCycle
             });
         }
 
+        await DeferRefusalAsync(() => _holes.RunAsync(histories));
         var isUploaded = await (_leader.Settings.Uploads ? UploadAsync(isBackup, isDiskLow) : UploadInheritedAsync());
         var (isDetached, isWritten) = (false, false);
         if (isBackup)

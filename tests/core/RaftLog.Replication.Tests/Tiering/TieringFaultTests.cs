@@ -90,6 +90,60 @@ public class TieringFaultTests
         Assert.Equal(isReported, broker.Partition.Tiering.Status.Problem is not null);
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("a")]
+    [InlineData("source")]
+    public void Segments_that_were_deleted_before_their_upload_are_skipped_unless_a_folder_has_their_records(
+        string? folder
+    )
+    {
+        var (store, disk) = (new MemoryObjectStore(), new SimulatedDisk(1));
+        string directory;
+        using (var first = new TieredBroker(store, disk: disk).Open(Whole))
+        {
+            first.Produce(20);
+            first.Pass(10);
+            first.FailStore(static _ => true);
+            first.Produce(80);
+            directory = first.Partition.Replica.Store.Directory;
+        }
+
+        store.Intercept = null;
+        if (folder is not null)
+        {
+            using var lost = new TieredBroker(store, folder, disk: disk.Copy()).Open(Whole);
+            var before = store.Objects.Keys;
+            lost.Pass(2);
+            foreach (
+                var key in store.Objects.Keys.Except(before).Where(static key => Path.GetExtension(key) == ".manifest")
+            )
+                store.Objects.TryRemove(key, out _);
+        }
+
+        var segments = disk.ListFiles(directory).Where(static file => Path.GetExtension(file) == ".log");
+        foreach (var segment in segments.Order(StringComparer.Ordinal).SkipLast(2))
+            disk.DeleteFile($"{directory}/{segment}");
+        using var broker = new TieredBroker(store, disk: disk).Open(Whole);
+        broker.Folder.Own = broker.Folder.Own with { Sources = ["source"] };
+
+        var problem = broker.Finish(broker.Partition.Tiering.BackUpAsync(new() { VerifiesChecksums = true }));
+
+        Assert.Equal(folder is null, broker.Events.Contains("HoleSkipped"));
+        if (folder is not null)
+        {
+            Assert.Contains("neither in the leader's log", problem, StringComparison.Ordinal);
+            return;
+        }
+
+        var local = (int)broker.Partition.Replica.Store.FirstOffset.Value;
+        int[] expected = [.. Enumerable.Range(0, 20), .. Enumerable.Range(local, 100 - local)];
+        Assert.Null(problem);
+        Assert.Equal(expected, broker.ReadAll());
+        using var restored = new TieredBroker(store, "b").Restore(Whole);
+        Assert.Equal(expected, restored.ReadAll());
+    }
+
     [Fact]
     public void A_replica_with_another_store_keeps_its_segments_and_does_not_replace_evicted_objects()
     {
