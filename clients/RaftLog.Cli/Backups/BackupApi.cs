@@ -205,6 +205,21 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
         };
     }
 
+    /// <summary>Returns the backup that this cluster wrote at a time in Unix ms, or else its oldest one.</summary>
+    internal string ChooseOwnAt(long? timeMs)
+    {
+        var id = Choose(given: null, static backup => backup.IsOwn);
+        var stored = Backups.Where(static each => each.Time > 0).ToDictionary(static each => each.Id);
+        while (
+            stored.Remove(id, out var later)
+            && timeMs < later.StartTime
+            && later.PreviousId is { } previous
+            && stored.ContainsKey(previous)
+        )
+            id = previous;
+        return id;
+    }
+
     internal Task<TResponse> PostAsync<TBody, TResponse>(
         string path,
         TBody body,

@@ -52,7 +52,7 @@ internal sealed class RestoreTopic : RestoreVerb
     internal override async Task RunAsync(Invocation run)
     {
         var api = await BackupApi.OpenForRestoreAsync(run);
-        var (id, topic) = (api.Choose(run.Get(_from), static backup => backup.IsOwn), run.Get(_topic));
+        var (id, topic) = (ChooseBackup(api), run.Get(_topic));
         var (name, replaces, accepted) = (run.Get(_as) ?? topic, run.Get(_replace), AcceptedOf(run));
         var configs = run.Get(_configs).Reverse().DistinctBy(static each => each.Key).ToDictionary();
         TopicRestoreRequest request = new(topic, name, run.Get(_id), run.Get(_before), replaces, configs, accepted);
@@ -118,6 +118,9 @@ internal sealed class RestoreTopic : RestoreVerb
             return receipt;
         }
     }
+
+    private string ChooseBackup(BackupApi api) =>
+        api.Run.Get(_from) is { } given ? api.Choose(given, static _ => false) : api.ChooseOwnAt(api.Run.Get(_before));
 
     private static Task<RestoreReceipt> PostAsync(BackupApi api, string id, TopicRestoreRequest request) =>
         api.PostAsync(

@@ -18,6 +18,8 @@ internal sealed record BackupList(IReadOnlyList<BackupSummary> Items);
 /// <param name="ContinuedIn">The backup in which the cluster went on, after a rollback or a take-over.</param>
 /// <param name="TakenOverBy">The backup whose cluster has replaced this one.</param>
 /// <param name="Problem">The reason that the folder cannot be read.</param>
+/// <param name="PreviousId">The backup that the cluster wrote before this one.</param>
+/// <param name="StartTime">The time in Unix milliseconds at which the cluster left that previous backup.</param>
 internal sealed record BackupSummary(
     string Id,
     long Time,
@@ -27,7 +29,9 @@ internal sealed record BackupSummary(
     IReadOnlyList<string>? NeededBy = null,
     string? ContinuedIn = null,
     string? TakenOverBy = null,
-    string? Problem = null
+    string? Problem = null,
+    string? PreviousId = null,
+    long? StartTime = null
 );
 
 /// <summary>The contents of a backup, as read from the object store.</summary>

@@ -126,7 +126,9 @@ internal static class BackupResource
                         [.. histories.DependentsOf(each.Id).Select(static dependent => dependent.Id)],
                         histories.FindSuccessor(each)?.Id,
                         histories.FindTaker(each.Id)?.Id,
-                        each.Problem
+                        each.Problem,
+                        each.PreviousId,
+                        each.PreviousId is null ? null : each.StartedMs
                     ),
                 ]);
             });

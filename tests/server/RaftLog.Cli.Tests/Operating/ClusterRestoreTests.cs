@@ -141,6 +141,25 @@ public class ClusterRestoreTests
     }
 
     [Fact]
+    public async Task An_earlier_state_is_restored_from_the_folder_that_the_cluster_wrote_then()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        var backup = live.Cluster[1].Server!.Member.Backup!;
+        var before = DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(backup.Metadata.NowMs));
+        await scene.DoAsync("topic trim orders --before end --yes");
+        for (var renewals = 0; renewals < 2; renewals++)
+        {
+            await backup.Folder.ReportConflictAsync(backup.Storage.BackupId!);
+            await BackupTests.BackUpAsync(scene);
+        }
+
+        await scene.DoAsync($"topic restore orders --as payments --before {before}");
+
+        Assert.Equal(FirstPartition, (await scene.DoAsync("consume payments -p 0 --until end")).Out);
+    }
+
+    [Fact]
     [Slow(SlowBecause.RealTime)]
     public async Task A_restore_notices_that_the_new_owner_of_its_backup_deletes_an_object()
     {
