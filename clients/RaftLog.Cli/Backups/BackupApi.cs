@@ -184,9 +184,14 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
             )
             .ToList();
 
-        // Prefer the backups that have topics, and those that their clusters have not left.
+        // Prefer the backups that have topics, and that were neither left nor replaced by a later match.
+        var replaced = matches.FindAll(each =>
+            matches.Exists(taker => taker.Id == each.TakenOverBy && taker.Time > each.Time)
+        );
         if (matches.Exists(static each => each is { Topics: > 0, ContinuedIn: null }))
             matches.RemoveAll(static each => each is { Topics: 0 } or { ContinuedIn: not null } or { Time: 0 });
+        if (!matches.TrueForAll(replaced.Contains))
+            matches.RemoveAll(replaced.Contains);
         return matches switch
         {
             [var only] => only.Id,

@@ -160,6 +160,25 @@ public class ClusterRestoreTests
     }
 
     [Fact]
+    public async Task A_second_restore_chooses_the_backup_that_has_taken_over_the_first()
+    {
+        var (store, lost) = await LoseAsync();
+        await using (var owner = await LiveCluster.StartAsync(1, store: store))
+        {
+            await owner.PlainAdministrator().DoAsync("cluster restore --take-over --yes");
+            await owner.PlainAdministrator().DoAsync(lost.Own("produce orders --partition 0"), "new\n");
+            await BackupTests.BackUpAsync(new CliScenario(owner));
+        }
+
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var shell = live.PlainAdministrator();
+
+        await shell.DoAsync("cluster restore");
+
+        Assert.Equal(FirstPartition + "new\n", (await shell.DoAsync(lost.Own("consume orders -p 0 --until end"))).Out);
+    }
+
+    [Fact]
     [Slow(SlowBecause.RealTime)]
     public async Task A_restore_notices_that_the_new_owner_of_its_backup_deletes_an_object()
     {
