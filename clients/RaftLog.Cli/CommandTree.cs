@@ -193,7 +193,7 @@ internal sealed class CommandTree : CliRootCommand
             Reassignments(),
             new BackUp(),
             new ListBackups(),
-            new VerifyBackup(),
+            new VerifyBackup { Hidden = true },
             new RestoreBackup(),
             new DetachBackup(),
             new Command("features", "List or upgrade cluster-wide feature levels.")

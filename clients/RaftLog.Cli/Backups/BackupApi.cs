@@ -128,6 +128,33 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
         }
     }
 
+    /// <summary>Reads the objects of each partition's newest manifest.</summary>
+    internal async Task<(long Bytes, List<BackupProblem> Problems)> VerifyChecksumsAsync(
+        string id,
+        IEnumerable<BackupPartition> partitions
+    )
+    {
+        var (bytes, problems) = (0L, new List<BackupProblem>());
+        foreach (var partition in partitions.Where(static each => each.Bytes > 0))
+        {
+            for (Int64Text? next = partition.StartOffset; next is not null; )
+            {
+                var receipt = await PostAsync(
+                    $"backups/{id}/verify",
+                    new VerifyRequest(partition.TopicId, partition.Partition, next),
+                    ApiJson.Default.VerifyRequest,
+                    ApiJson.Default.VerifyReceipt
+                );
+                problems.AddRange(
+                    receipt.Problems.Select(each => new BackupProblem(partition.Topic, partition.Partition, each))
+                );
+                (bytes, next) = (bytes + receipt.Bytes, receipt.NextOffset);
+            }
+        }
+
+        return (bytes, problems);
+    }
+
     internal Task<BackupReceipt> SkipLostAsync(string topic, IReadOnlyList<LostOffsets> offsets) =>
         PostAsync(
             $"topics/{Uri.EscapeDataString(topic)}/skip-lost",

@@ -79,7 +79,10 @@ internal sealed class RestoreBackup : RestoreVerb
                 )
         );
         if (planned is not null)
+        {
             RequireAccepted(planned);
+            await VerifyAsync(api, planned);
+        }
 
         async Task RestoreAsync()
         {
@@ -100,6 +103,22 @@ internal sealed class RestoreBackup : RestoreVerb
             Report(run, receipt, row);
             return receipt;
         }
+    }
+
+    /// <summary>Fails a dry run as the check after the restore would fail.</summary>
+    private async Task VerifyAsync(BackupApi api, RestoreReceipt planned)
+    {
+        if (IsQuick(api.Run) || planned.Contents is not { } contents)
+            return;
+        api.Run.Terminal.WriteInfo("Verifying every checksum; --quick skips this.");
+
+        // A partition with a problem is reported already, and may be restored from an earlier manifest.
+        var (_, corrupt) = await api.VerifyChecksumsAsync(
+            contents.Id,
+            contents.Partitions.Where(static each => each.Problems.Count == 0)
+        );
+        if (api.ExceptAccepted(corrupt, AcceptedOf(api.Run)) is [_, ..] unaccepted)
+            throw BackupApi.FailureOf("The restore would fail its check.", unaccepted);
     }
 
     private static void Report(Invocation run, RestoreReceipt receipt, Row row)

@@ -55,6 +55,8 @@ internal abstract class RestoreVerb : Verb
             );
     }
 
+    protected bool IsQuick(Invocation run) => run.Get(_quick);
+
     protected string[] AcceptedOf(Invocation run) => run.Get(_accept);
 
     /// <summary>Compares the store with the restored partitions of one topic, or of all topics.</summary>
@@ -65,7 +67,7 @@ internal abstract class RestoreVerb : Verb
         var run = api.Run;
         run.Terminal.WriteInfo("The restored partitions are available. Checking their objects; clients can start now.");
         var receipt = await api.BackUpAsync(
-            new BackupRequest(VerifyChecksums: !run.Get(_quick), Topics: topic is null ? null : [topic])
+            new BackupRequest(VerifyChecksums: !IsQuick(run), Topics: topic is null ? null : [topic])
         );
         var unaccepted = api.ExceptAccepted(receipt.Incomplete, accepted);
 

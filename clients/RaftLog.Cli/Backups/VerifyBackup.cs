@@ -4,7 +4,7 @@ using RaftLog.Admin.Planning;
 
 namespace RaftLog.Cli.Backups;
 
-/// <summary><c>raftlog cluster verify</c></summary>
+/// <summary><c>raftlog cluster verify</c>, which is kept for existing scripts.</summary>
 internal sealed class VerifyBackup : Verb
 {
     private readonly Option<string?> _from = Values.Text("--from", "ID", "The backup. The default is this cluster's.");
@@ -14,7 +14,7 @@ internal sealed class VerifyBackup : Verb
     public VerifyBackup()
         : base(
             "verify",
-            $"Read a backup as a restore would, and verify every checksum. This cluster's backup must also have all its records.\n{BackupApi.RaftLogOnly}",
+            $"Obsolete: use 'raftlog cluster backup', or 'raftlog cluster restore --dry-run' for another cluster's backup.\n{BackupApi.RaftLogOnly}",
             "raftlog cluster verify",
             "raftlog cluster verify --quick"
         )
@@ -39,7 +39,7 @@ internal sealed class VerifyBackup : Verb
             problems.AddRange([.. receipt.Incomplete, .. ProblemsOf(backup)]);
         }
 
-        var (bytes, corrupt) = run.Get(_quick) ? (0, []) : await VerifyChecksumsAsync(api, backup);
+        var (bytes, corrupt) = run.Get(_quick) ? (0, []) : await api.VerifyChecksumsAsync(backup.Id, backup.Partitions);
         problems.AddRange(corrupt);
         var byPartition = problems.ToLookup(static each => (each.Topic, each.Partition), static each => each.Problem);
         var partitions = backup.Partitions.Select(each =>
@@ -93,30 +93,4 @@ internal sealed class VerifyBackup : Verb
             static each => each.Problems,
             static (each, problem) => new BackupProblem(each.Topic, each.Partition, problem)
         );
-
-    private static async Task<(long Bytes, List<BackupProblem> Problems)> VerifyChecksumsAsync(
-        BackupApi api,
-        BackupDetail backup
-    )
-    {
-        var (bytes, problems) = (0L, new List<BackupProblem>());
-        foreach (var partition in backup.Partitions.Where(static each => each.Bytes > 0))
-        {
-            for (Int64Text? next = partition.StartOffset; next is not null; )
-            {
-                var receipt = await api.PostAsync(
-                    $"backups/{backup.Id}/verify",
-                    new VerifyRequest(partition.TopicId, partition.Partition, next),
-                    ApiJson.Default.VerifyRequest,
-                    ApiJson.Default.VerifyReceipt
-                );
-                problems.AddRange(
-                    receipt.Problems.Select(each => new BackupProblem(partition.Topic, partition.Partition, each))
-                );
-                (bytes, next) = (bytes + receipt.Bytes, receipt.NextOffset);
-            }
-        }
-
-        return (bytes, problems);
-    }
 }

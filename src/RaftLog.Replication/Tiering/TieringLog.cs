@@ -33,7 +33,7 @@ internal static partial class TieringLog
     [LoggerMessage(
         6504,
         LogLevel.Error,
-        "Remote read of {Partition} at offset {Offset} failed: {Reason} The client gets a retriable error. To check all objects: raftlog cluster verify"
+        "Remote read of {Partition} at offset {Offset} failed: {Reason} The client gets a retriable error. To check all objects: raftlog cluster backup"
     )]
     internal static partial void ReadFailed(ILogger logger, TopicPartition partition, Offset offset, string reason);
 

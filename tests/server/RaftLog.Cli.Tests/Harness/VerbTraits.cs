@@ -36,12 +36,6 @@ internal sealed record VerbTraits
             HasObjectStore = true,
             Prepare = Operating.BackupTests.BackUpAsync,
         },
-        ["cluster verify"] = new()
-        {
-            OwnBrokers = 1,
-            HasObjectStore = true,
-            Prepare = Operating.BackupTests.BackUpAsync,
-        },
         ["cluster restore"] = new()
         {
             OwnBrokers = 1,

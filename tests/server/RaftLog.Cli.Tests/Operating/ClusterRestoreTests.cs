@@ -61,6 +61,9 @@ public class ClusterRestoreTests
         await using var live = await LiveCluster.StartAsync(1, store: store);
         var shell = live.PlainAdministrator();
 
+        await shell.DoAsync("cluster restore --dry-run --quick");
+        await shell.DoAsync(lost.Own("cluster restore --dry-run --accept orders"));
+        (await shell.RunAsync("cluster restore --dry-run")).Fails(ExitCode.Failed, "CRC mismatch");
         (await shell.RunAsync("cluster restore")).Fails(ExitCode.Failed, "1 object is corrupt", "skip-lost");
         await shell.DoAsync(lost.Own("cluster restore --accept orders"));
 
