@@ -82,14 +82,18 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
         );
 
     /// <summary>Returns the failure for some partitions, with the next step for the first of them.</summary>
-    internal static CliException FailureOf(string message, IReadOnlyList<BackupProblem> problems) =>
+    internal static CliException FailureOf(
+        string message,
+        IReadOnlyList<BackupProblem> problems,
+        string caution = ""
+    ) =>
         new(
             ExitCode.Failed,
             message,
             $"{problems[0].Topic}-{problems[0].Partition}: {problems[0].Problem}",
             problems[0].Lost is [_, ..]
-                ? $"Put the objects back from a version or copy of the bucket, or give them up: raftlog topic skip-lost {problems[0].Topic}"
-                : $"Repeat this command when the cause is gone, or add --accept {problems[0].Topic}-{problems[0].Partition}."
+                ? $"Check tiering.url, and put the objects back from a version or copy of the bucket. Only if no copy exists, give them up: raftlog topic skip-lost {problems[0].Topic}"
+                : $"Repeat this command when the cause is gone, or add --accept {problems[0].Topic}-{problems[0].Partition}.{caution}"
         );
 
     /// <summary>Returns the problems that the operator has not accepted, and warns of the others.</summary>
@@ -183,7 +187,7 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
                     ExitCode.Failed,
                     $"{failed.Topic}-{failed.Partition} cannot be restored. The other partitions are not affected.",
                     failed.Problem,
-                    $"Fix the cause; the brokers keep trying. To restore the topic without a lost object: raftlog topic restore {failed.Topic} --from BACKUP --replace --accept {failed.Topic}"
+                    $"Fix the cause; the brokers keep trying. To restore the topic without a lost object: raftlog topic restore {failed.Topic} --from BACKUP --as NEW --accept {failed.Topic}. With --replace instead of --as, the records that were written since the restore are deleted."
                 );
             if (polls % PollsPerNote == 0)
                 Run.Terminal.WriteInfo(

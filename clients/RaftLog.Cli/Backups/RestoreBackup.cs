@@ -62,7 +62,7 @@ internal sealed class RestoreBackup : RestoreVerb
                     api.Url.ToString(),
                     Kind,
                     new PlannedChange(
-                        $"restore backup {id}, and later delete its expired objects, its manifests and any excluded topics",
+                        $"restore backup {id}, and later delete all of it that no cluster reads, including excluded topics and records that this cluster has lost",
                         $"Restored backup {id}, and took it over.",
                         row,
                         RestoreAsync

@@ -71,7 +71,7 @@ internal sealed class RestoreTopic : RestoreVerb
         var planned =
             run.IsDryRun || replaces ? await SendAsync(request with { DryRun = true }, describes: true) : null;
         if (planned is not null && !run.IsDryRun)
-            RequireAccepted(planned);
+            RequireAccepted(planned, replaces);
         var change = new PlannedChange(
             $"restore topic {topic} of backup {id} as {name}{(replaces ? $", and delete the existing topic {name}" : "")}",
             $"Restored topic {name} from backup {id}.",
@@ -81,7 +81,7 @@ internal sealed class RestoreTopic : RestoreVerb
         await (replaces ? run.ConfirmAndApplyAtAsync(api.Url.ToString(), Kind, change) : run.ApplyAsync(Kind, change));
         if (planned is not null && run.IsDryRun)
         {
-            RequireAccepted(planned);
+            RequireAccepted(planned, replaces);
             await ReadOffsetsAsync();
         }
 

@@ -46,12 +46,15 @@ internal abstract class RestoreVerb : Verb
     }
 
     /// <summary>Fails a dry run as the restore would fail.</summary>
-    protected static void RequireAccepted(RestoreReceipt receipt)
+    protected static void RequireAccepted(RestoreReceipt receipt, bool replaces = false)
     {
         if (receipt.Unaccepted is [_, ..] unaccepted)
             throw BackupApi.FailureOf(
                 $"The restore would be rejected, because of {DisplayFormat.Count(unaccepted.Count, "partition")}.",
-                unaccepted
+                unaccepted,
+                replaces
+                    ? " With --replace, that deletes the only copy of any records that the backup lacks. To keep them, use --as NEW instead."
+                    : ""
             );
     }
 

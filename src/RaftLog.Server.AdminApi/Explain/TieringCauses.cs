@@ -62,7 +62,7 @@ internal static class TieringCauses
                 $"Tiered storage of {partition.Name} fails: {problem}",
                 evidence,
                 "Records stay on disk until they are uploaded, so watch the free disk space. Uploads and reads resume automatically."
-                    + " Put a lost object back, or skip its offsets with 'raftlog topic skip-lost'.",
+                    + " If an object is lost, check tiering.url, and put the object back. Only if no copy exists, skip its offsets with 'raftlog topic skip-lost'.",
                 Broker: partition.Leader
             );
         }

@@ -57,7 +57,12 @@ public class TopicRestoreTests
         await scene.DoAsync("produce orders --partition 0", "local\n");
         var restore = $"topic restore orders --before {TimeAfter(TimeSpan.Zero)}";
 
-        (await scene.RunAsync($"{restore} --replace --yes")).Fails(ExitCode.Failed, "disable uploads");
+        (await scene.RunAsync($"{restore} --replace --yes")).Fails(
+            ExitCode.Failed,
+            "disable uploads",
+            "only copy",
+            "--as NEW"
+        );
         var copy = await scene.DoAsync($"{restore} --as payments");
 
         Assert.Equal(FirstPartition + "local\n", (await scene.DoAsync("consume orders -p 0 --until end")).Out);
