@@ -32,8 +32,6 @@ for (; seed <= last; seed++)
         violation ??= new Violation("RunsAreDeterministic", "the second run has another trace");
     if (violation is not null)
         Console.WriteLine($"FAIL {model.Name} --seed {seed}: {violation}");
-    foreach (var fault in run.World.OpenFaults)
-        Console.WriteLine($"open fault {fault}: --seed {seed}");
     foreach (var (step, count) in run.World.Counts)
         counts[step] = counts.GetValueOrDefault(step) + count;
     (failed, simulated) = (failed + (violation is null ? 0UL : 1UL), simulated + run.World.Now);

@@ -33,9 +33,6 @@ internal sealed class World(ulong seed, TextWriter? trace = null)
     /// <summary>The number of times that each step of interest was reached.</summary>
     internal SortedDictionary<string, long> Counts { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The open faults that this run has found.</summary>
-    internal SortedSet<string> OpenFaults { get; } = new(StringComparer.Ordinal);
-
     /// <summary>
     /// Runs events until the scenario ends or a claim is violated. Rethrows the scenario's exception.
     /// </summary>
@@ -99,15 +96,6 @@ internal sealed class World(ulong seed, TextWriter? trace = null)
 
     /// <summary>Ends the run after the current event.</summary>
     internal void Fail(string claim, string detail) => _violation ??= new Violation(claim, detail);
-
-    /// <summary>Fails the run, unless a fault that is known to be open has caused the violation.</summary>
-    internal void Fail(Violation violation, string? openFault)
-    {
-        if (openFault is null)
-            _violation ??= violation;
-        else if (OpenFaults.Add(openFault))
-            Note($"== open fault {openFault}: {violation}");
-    }
 
     internal TimeSpan RandomTime(double minMs, double maxMs) =>
         TimeSpan.FromMilliseconds(minMs + ((maxMs - minMs) * Random.Next(10_000) / 10_000));
