@@ -82,9 +82,16 @@ internal static partial class Log
     [LoggerMessage(
         2007,
         LogLevel.Warning,
-        "Disk full: {Free} bytes are free, and produces are rejected below {Reserve} (storage.minFreeDisk). Trim or delete a topic, or enlarge the volume"
+        "Disk full: {Free} bytes are free, and produces are rejected below {Reserve} (storage.minFreeDisk). 'raftlog cluster health' names the holders of the space"
     )]
     internal static partial void DiskReserveReached(ILogger logger, long free, long reserve);
+
+    [LoggerMessage(
+        2032,
+        LogLevel.Warning,
+        "Disk full: only {Free} of {Total} inodes are free, so produces are rejected. 'raftlog cluster health' names their holders"
+    )]
+    internal static partial void InodesExhausted(ILogger logger, long free, long total);
 
     [LoggerMessage(
         2008,

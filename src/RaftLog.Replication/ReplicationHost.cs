@@ -39,6 +39,7 @@ public sealed class ReplicationHost : IDisposable
     private readonly Deletions _deletions;
     private readonly LeadershipDrains _drains;
     private readonly HighWatermarkCheckpoint _highWatermarks;
+    private readonly DiskAccount _account;
 
     private readonly RetentionCheck _retention;
 
@@ -85,6 +86,7 @@ public sealed class ReplicationHost : IDisposable
         _drains = new(time, () => _registry.All.Count(static replica => replica.IsLeaderWithPeers));
         SpaceCheck = new(_registry, _storage, _services.Admission, ClusterSpace, options, logger);
         SpaceCheck.Run(retriesWrites: false);
+        _account = new(_registry, _storage, Cleaner, time, _services.Calendar);
         _retention = new(
             _registry,
             _partitionServices.Shares,
@@ -159,6 +161,9 @@ public sealed class ReplicationHost : IDisposable
 
     /// <summary>The space on the data directory's file system at the last check; null if unknown.</summary>
     public DiskSpace? Space => SpaceCheck.Space;
+
+    /// <inheritdoc cref="DiskAccount.Holders"/>
+    public IReadOnlyList<DiskHolder> DiskHolders => _account.Holders;
 
     /// <summary>
     /// Raised when reports become available from <see cref="TakeReports"/>. May be raised on any thread, including a
@@ -511,6 +516,7 @@ public sealed class ReplicationHost : IDisposable
             _partitionServices.ProducerLimits.IsOverBrokerLimit =
                 Partitions.Sum(static partition => (long)partition.ProducerCount) > ProducerLimits.BrokerMax;
             Cleaner.RunMaintenance();
+            _account.UpdateIfDue(Space, _services.Admission.Level);
         }
 
         _services.MemoryModeLogs.Tick(_services.Calendar.GetUtcNow().ToUnixTimeMilliseconds());

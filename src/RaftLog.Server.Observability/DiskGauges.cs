@@ -1,4 +1,7 @@
 using Prometheus;
+using RaftLog.Admin.Health;
+using RaftLog.Primitives;
+using RaftLog.Storage.Disks;
 
 namespace RaftLog.Server.Observability;
 
@@ -35,6 +38,28 @@ internal sealed class DiskGauges(MetricFactory factory)
         "Size of the filesystem of the data directory.",
         "path"
     );
+    private readonly Gauge _filling = factory.CreateGauge(
+        "raftlog_disk_filling",
+        $"1 while less than {FreeSpaceRule.FillingPercent} % of the filesystem's bytes or inodes are free. Should be 0.",
+        "path"
+    );
+    private readonly Gauge _freeInodes = factory.CreateGauge(
+        "raftlog_disk_free_inodes",
+        "Files that can still be created on the filesystem. Absent if it has no fixed number of inodes.",
+        "path"
+    );
+    private readonly Gauge _usedBytes = factory.CreateGauge(
+        "raftlog_disk_used_bytes",
+        "The filesystem's used bytes by holder, such as retainedRecords, quarantine or otherPrograms.",
+        "path",
+        "holder"
+    );
+    private readonly Gauge _usedInodes = factory.CreateGauge(
+        "raftlog_disk_used_inodes",
+        "The filesystem's used inodes by holder.",
+        "path",
+        "holder"
+    );
 
     internal void Set(DiskSample disk)
     {
@@ -44,5 +69,19 @@ internal sealed class DiskGauges(MetricFactory factory)
         _latency.WithLabels(disk.Path).Set(disk.Latency.TotalSeconds);
         _free.WithLabels(disk.Path).Set(disk.FreeBytes);
         _total.WithLabels(disk.Path).Set(disk.TotalBytes);
+        var space = new DiskSpace(disk.FreeBytes, disk.TotalBytes) { Inodes = disk.Inodes };
+        _filling.WithLabels(disk.Path).Set(space.FreePercent < FreeSpaceRule.FillingPercent ? 1 : 0);
+        if (disk.Inodes is { } inodes)
+            _freeInodes.WithLabels(disk.Path).Set(inodes.Free);
+        if (disk.Holders is not [_, ..])
+            return;
+        var holders = disk.Holders.ToLookup(static each => each.Kind);
+        foreach (var kind in Enum.GetValues<DiskHolderKind>())
+        {
+            _usedBytes.WithLabels(disk.Path, DiskAdvice.NameOf(kind)).Set(holders[kind].Sum(static each => each.Bytes));
+            _usedInodes
+                .WithLabels(disk.Path, DiskAdvice.NameOf(kind))
+                .Set(holders[kind].Sum(static each => each.Files));
+        }
     }
 }

@@ -1,3 +1,5 @@
+using RaftLog.Primitives;
+
 namespace RaftLog.Server.Observability;
 
 /// <summary>
@@ -141,4 +143,10 @@ public readonly record struct DiskSample(string Path, long FreeBytes, long Total
 
     /// <summary>The longest time that a write has recently waited.</summary>
     public TimeSpan Latency { get; init; }
+
+    /// <summary>Null if the file system has no fixed number of inodes.</summary>
+    internal (long Free, long Total)? Inodes { get; init; }
+
+    /// <summary>The uses of the file system; null if unknown.</summary>
+    internal IReadOnlyList<DiskHolder>? Holders { get; init; }
 }

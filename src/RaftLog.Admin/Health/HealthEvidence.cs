@@ -86,8 +86,30 @@ internal sealed record DiskEvidence(
             _ => null,
         };
 
+    internal long? TotalInodes { get; init; }
+
+    internal long? FreeInodes { get; init; }
+
+    /// <summary>The largest uses, largest first; empty if unknown.</summary>
+    internal IReadOnlyList<DiskShare> Holders { get; init; } = [];
+
+    /// <summary>The free percentage of the bytes or of the inodes, whichever is lower.</summary>
+    internal int FreePercent =>
+        Math.Min(FreeSpaceRule.FreePercent(FreeBytes, TotalBytes), FreeSpaceRule.FreePercent(FreeInodes, TotalInodes));
+
+    /// <summary>True if the inodes are running out, and faster than the bytes.</summary>
+    internal bool LacksInodes =>
+        FreePercent < Math.Min(FreeSpaceRule.FillingPercent, FreeSpaceRule.FreePercent(FreeBytes, TotalBytes));
+
     internal static DiskEvidence Of(DiskUse disk) =>
-        new(disk.Path, disk.TotalBytes, disk.FreeBytes, disk.IsFull, MinimumBytes: disk.ReserveBytes);
+        new(disk.Path, disk.TotalBytes, disk.FreeBytes, disk.IsFull, MinimumBytes: disk.ReserveBytes)
+        {
+            TotalInodes = disk.TotalInodes,
+            FreeInodes = disk.FreeInodes,
+            Holders = disk.Holders ?? [],
+        };
+
+    internal long ScarceAmountOf(DiskShare holder) => LacksInodes ? holder.Files : holder.Bytes;
 }
 
 /// <summary>

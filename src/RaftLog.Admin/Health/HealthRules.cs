@@ -2,6 +2,7 @@ using System.Collections.ObjectModel;
 using RaftLog.Admin.Models;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
 
 namespace RaftLog.Admin.Health;
 
@@ -16,11 +17,6 @@ internal static class HealthRules
     /// reports the last caught-up time however old that time is.
     /// </summary>
     internal static readonly TimeSpan VoterLagMax = TimeSpan.FromSeconds(10);
-
-    private const int DiskLowPercent = 15,
-        DiskNearlyFullPercent = 5;
-    private const string DiskAdvice =
-        "Free disk space: enlarge the volume, shorten a large topic's retention or trim it, or reassign partitions to other brokers. Retention and trimming free only whole segments.";
 
     /// <returns>
     /// The findings, root causes first: broker faults, then their effects on the controller and on partitions, then
@@ -71,12 +67,12 @@ internal static class HealthRules
             broker
         );
 
-    internal static Finding DiskFull(int broker) =>
+    internal static Finding DiskFull(int broker, DiskEvidence disk) =>
         new(
             Severity.Error,
             ProblemCodes.DiskFull,
-            $"The disk of broker {broker} is full, so the broker rejects produce requests.",
-            $"{DiskAdvice} Writes then resume automatically.",
+            $"The disk of broker {broker} is {(disk.LacksInodes ? "out of inodes" : "full")}, so the broker rejects produce requests.",
+            $"Writes resume as soon as space is free. {DiskAdvice.For(disk)}",
             broker
         );
 
@@ -271,13 +267,14 @@ internal static class HealthRules
                 "Check the broker's log.",
                 broker
             ),
-            { IsFull: true } => DiskFull(broker),
-            { TotalBytes: > 0 and { } total, FreeBytes: { } free }
-                when (int)(100.0 * free / total) is < DiskLowPercent and var percent => new(
+            { IsFull: true } => DiskFull(broker, disk),
+            { FreePercent: < FreeSpaceRule.FillingPercent and var percent } => new(
                 Severity.Warning,
-                percent < DiskNearlyFullPercent ? ProblemCodes.DiskNearlyFull : ProblemCodes.DiskLow,
-                $"The disk of broker {broker} has {percent} % left ({DisplayFormat.Bytes(free)} of {DisplayFormat.Bytes(total)}).",
-                DiskAdvice,
+                percent < FreeSpaceRule.NearlyFullPercent ? ProblemCodes.DiskNearlyFull : ProblemCodes.DiskLow,
+                disk.LacksInodes
+                    ? $"The disk of broker {broker} has {percent} % of its inodes left ({disk.FreeInodes} of {disk.TotalInodes})."
+                    : $"The disk of broker {broker} has {percent} % left ({DisplayFormat.Bytes(disk.FreeBytes ?? 0)} of {DisplayFormat.Bytes(disk.TotalBytes ?? 0)}).",
+                DiskAdvice.For(disk),
                 broker
             ),
             _ => null,

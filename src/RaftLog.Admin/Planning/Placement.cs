@@ -10,20 +10,11 @@ namespace RaftLog.Admin.Planning;
 /// <remarks>
 /// The data replicas follow the rule of <see cref="RackMap"/> among themselves, and the witness then follows the rule
 /// too. Repeated planning converges, because no balancing step undoes another. None puts more replicas or votes of a
-/// partition into one rack, or fills a disk beyond <see cref="BalancingUsageMax"/>, and disk usage is evened out by
+/// partition into one rack, or fills a disk beyond <see cref="FreeSpaceRule.BalancingUsageMax"/>, and disk usage is evened out by
 /// swaps, which keep the replica counts.
 /// </remarks>
 internal sealed class Placement
 {
-    /// <summary>The disk usage up to which a broker receives replicas for the sake of balance.</summary>
-    private const double BalancingUsageMax = 0.75;
-
-    /// <summary>The disk usage above which a broker gives up replicas, whatever the replica counts.</summary>
-    private const double HighUsage = 0.8;
-
-    /// <summary>The disk usage up to which a broker receives a replica that a partition lacks.</summary>
-    private const double RepairUsageMax = 0.9;
-
     /// <summary>
     /// The tolerated difference in disk usage, so that growth and retention cause no constant copying.
     /// </summary>
@@ -163,7 +154,7 @@ internal sealed class Placement
                 IsChangeable(slot)
                 && _racks.FindImprovement(
                     [.. slot.Replicas.OrderByDescending(LoadOf)],
-                    Receivers(slot, BalancingUsageMax)
+                    Receivers(slot, FreeSpaceRule.BalancingUsageMax)
                 )
                     is var (from, to)
             )
@@ -180,7 +171,7 @@ internal sealed class Placement
     {
         foreach (var from in _brokers.Keys.Where(id => !_brokers[id].IsDown).OrderByDescending(UsageOf).ToList())
         {
-            while (UsageOf(from) > HighUsage)
+            while (UsageOf(from) > FreeSpaceRule.HighUsage)
             {
                 var (slot, to) = _eligible
                     .OrderBy(UsageOf)
@@ -286,7 +277,10 @@ internal sealed class Placement
         {
             foreach (var emptier in byUsage.TakeWhile(other => UsageOf(fuller) - UsageOf(other) > UsageTolerance))
             {
-                if (Candidates(emptier, fuller, HighUsage).MinBy(static slot => slot.Before.Bytes) is not { } small)
+                if (
+                    Candidates(emptier, fuller, FreeSpaceRule.HighUsage).MinBy(static slot => slot.Before.Bytes)
+                    is not { } small
+                )
                     continue;
 
                 // Shifting this many bytes would make both disks equally full. A swap must not overshoot by much,
@@ -314,7 +308,7 @@ internal sealed class Placement
     /// <summary>
     /// Lists the partitions whose replica can move between the brokers without harming the rack spread.
     /// </summary>
-    private IEnumerable<Slot> Candidates(int from, int to, double usageMax = BalancingUsageMax) =>
+    private IEnumerable<Slot> Candidates(int from, int to, double usageMax = FreeSpaceRule.BalancingUsageMax) =>
         Changeable.Where(slot =>
             slot.Replicas.Contains(from)
             && CanReceive(slot, to, usageMax)
@@ -353,7 +347,7 @@ internal sealed class Placement
         select broker;
 
     private int? PickForRepair(Slot slot, List<int> staying) =>
-        _racks.Pick(staying, Receivers(slot, RepairUsageMax))
+        _racks.Pick(staying, Receivers(slot, FreeSpaceRule.RepairUsageMax))
         ?? (MayExceedCapacity ? _racks.Pick(staying, Receivers(slot, double.PositiveInfinity)) : null);
 
     /// <summary>Picks the witness for these replicas. Among equals, the current witness stays.</summary>

@@ -225,6 +225,8 @@ public sealed class Cleaner : IIoJob
         var before = work.Pass.BytesRead + work.Pass.BytesWritten;
         var status = work.Pass.Step((int)Math.Clamp(_options.BytesPerSecond, 1, _options.StepBytes));
         _throttleDebtBytes += work.Pass.BytesRead + work.Pass.BytesWritten - before;
+        if (status != RewriteStatus.More)
+            work.Owner.LacksSpace = status == RewriteStatus.NoSpace;
         switch (status)
         {
             case RewriteStatus.More:

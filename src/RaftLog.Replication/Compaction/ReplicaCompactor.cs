@@ -51,6 +51,9 @@ internal sealed class ReplicaCompactor(
     /// </summary>
     internal (int Count, long Timestamp) Failures { get; set; }
 
+    /// <summary>True if the last pass has failed for lack of disk space. Set by the cleaner.</summary>
+    internal bool LacksSpace { get; set; }
+
     /// <summary>Reads the progress of earlier runs from the disk, before the replica starts. Blocks.</summary>
     internal void Load()
     {

@@ -18,8 +18,6 @@ internal sealed class DiskSpaceCheck(
     ILogger logger
 )
 {
-    private const int EvictionPercent = 10;
-
     private volatile StrongBox<DiskSpace>? _space;
     private int _wasFull;
 
@@ -27,7 +25,7 @@ internal sealed class DiskSpaceCheck(
     internal DiskSpace? Space => _space?.Value;
 
     /// <summary>True if tiered partitions should evict every uploaded segment.</summary>
-    internal bool WantsEviction => Space is { } space && space.Free < space.Total / 100 * EvictionPercent;
+    internal bool WantsEviction => Space?.FreePercent < FreeSpaceRule.EvictionPercent;
 
     /// <summary>Blocks.</summary>
     internal void Run(bool retriesWrites)
@@ -51,7 +49,7 @@ internal sealed class DiskSpaceCheck(
         Report();
 
         // Retry even while the disk is full: a trim commits only after the records before it are written.
-        if (retriesWrites && space.Free >= rule.CriticalBytes / 2)
+        if (retriesWrites && space.Free >= rule.ExhaustedBytes)
             RetryWrites();
     }
 
@@ -63,7 +61,9 @@ internal sealed class DiskSpaceCheck(
         if (Interlocked.Exchange(ref _wasFull, isFull) != isFull)
         {
             var free = Math.Clamp(admission.FreeBytes, 0, Space?.Free ?? 0);
-            if (report.Level == SpaceLevel.Full)
+            if (admission.LacksInodes && Space?.Inodes is var (freeInodes, totalInodes))
+                Log.InodesExhausted(logger, freeInodes, totalInodes);
+            else if (report.Level == SpaceLevel.Full)
                 Log.DiskReserveReached(logger, free, admission.MinimumBytes);
             else
                 Log.DiskReserveRestored(logger, free);

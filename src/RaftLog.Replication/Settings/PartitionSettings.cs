@@ -89,6 +89,9 @@ public sealed record PartitionSettings
     /// <summary>True while the topic is copied from another cluster (ADR 0041).</summary>
     public bool IsMirrored { get; init; }
 
+    /// <summary>True if uploaded segments may leave the disk.</summary>
+    internal bool MayEvict => this is { Compaction: null, IsInternal: false, Tiering.Uploads: true };
+
     internal LogOptions ToLogOptions() =>
         new()
         {

@@ -34,17 +34,23 @@ internal static class BrokerCauses
 
     internal static Cause DiskFull(int broker, DiskUse disk, Severity severity, IEnumerable<string> more)
     {
-        List<string> evidence = disk is { FreeBytes: { } free, TotalBytes: { } total }
-            ?
-            [
-                $"{Bytes(free)} of {Bytes(total)} are free at {disk.Path}, and produce requests are rejected below {Bytes(disk.ReserveBytes)} (storage.minFreeDisk). Replicas use {Bytes(disk.LogBytes)}.",
-            ]
-            : [];
+        var facts = DiskEvidence.Of(disk);
+        List<string> evidence = [];
+        if (facts.LacksInodes)
+            evidence.Add(
+                $"{disk.FreeInodes} of {disk.TotalInodes} inodes are free at {disk.Path}. A segment takes four."
+            );
+        else if (disk is { FreeBytes: { } free, TotalBytes: { } total })
+            evidence.Add(
+                $"{Bytes(free)} of {Bytes(total)} are free at {disk.Path}, and produce requests are rejected below {Bytes(disk.ReserveBytes)} (storage.minFreeDisk). Replicas use {Bytes(disk.LogBytes)}."
+            );
         if (disk.Largest.Count > 0)
             evidence.Add(
                 $"Largest replicas: {List(disk.Largest.Take(3).Select(static size => $"{size.Topic}-{size.Partition} ({Bytes(size.Bytes)})"))}."
             );
-        return HealthRules.DiskFull(broker).ToCause([.. evidence, .. more], "raftlog topic list") with
+        return HealthRules
+            .DiskFull(broker, facts)
+            .ToCause([.. evidence, .. DiskAdvice.ForLesserHolders(facts), .. more], "raftlog topic list") with
         {
             Severity = severity,
         };

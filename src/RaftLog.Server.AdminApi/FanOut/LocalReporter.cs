@@ -1,4 +1,5 @@
 using System.Net;
+using RaftLog.Admin.Health;
 using RaftLog.Admin.Models;
 using RaftLog.Configs;
 using RaftLog.Primitives;
@@ -134,7 +135,7 @@ internal sealed class LocalReporter(
         ];
         var space = node.Options.Node.IsInMemory ? null : node.Host.Space;
         var reserve = FreeSpaceRule.For(node.Options.Storage.MinFreeDisk, space?.Total ?? long.MaxValue).MinimumBytes;
-        return new DiskUse(
+        var disk = new DiskUse(
             Self,
             node.Partitions.Path,
             space?.Total,
@@ -148,8 +149,12 @@ internal sealed class LocalReporter(
                     .ThenBy(static size => size.Topic, StringComparer.Ordinal)
                     .ThenBy(static size => size.Partition)
                     .Take(LargestCount),
-            ]
+            ],
+            space?.Inodes?.Total,
+            space?.Inodes?.Free
         );
+        var holders = space is null ? [] : node.Host.DiskHolders;
+        return disk with { Holders = DiskAdvice.Describe(holders, DiskEvidence.Of(disk)) };
     }
 
     private List<ReplicaStats> Replicas(HashSet<Guid> topics) =>

@@ -73,6 +73,8 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
                 IsSlow = node.Host.Disk.Report.State != DiskState.Healthy,
                 IsFailed = node.Host.Disk.IsFailed,
                 Latency = node.Host.Disk.Report.Latency,
+                Inodes = space.Inodes,
+                Holders = node.Host.DiskHolders,
             };
     }
 

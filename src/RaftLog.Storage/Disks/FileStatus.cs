@@ -3,7 +3,8 @@ using System.Runtime.InteropServices;
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// Reads file metadata with Linux's statx. The struct layout is the same on all architectures, in native byte order.
+/// Reads metadata with Linux's statx and statvfs. Their layouts are the same on all 64-bit architectures, in native byte
+/// order.
 /// </summary>
 internal static class FileStatus
 {
@@ -14,6 +15,28 @@ internal static class FileStatus
     private const int BirthSecondsOffset = 80;
     private const int BirthNanosecondsOffset = 88;
     private const long NanosecondsPerSecond = 1_000_000_000;
+
+    /// <summary>Returns null on other systems, and after an error. Unlike .NET's API, it counts inodes.</summary>
+    public static DiskSpace? MeasureVolume(string path)
+    {
+        Span<long> status = stackalloc long[StatusBytes / sizeof(long)];
+        if (
+            !OperatingSystem.IsLinux()
+            || !Environment.Is64BitProcess
+            || PosixCalls.StatVfs(path, status) != 0
+            || status is not [_, var blockBytes, var blocks, var unused, var available, var files, _, var freeFiles, ..]
+        )
+            return null;
+        return new(BytesOf(available), BytesOf(blocks))
+        {
+            RootReserved = BytesOf(unused - available),
+
+            // A file system that allocates inodes on demand reports 0 in total, or -1 free.
+            Inodes = files > 0 && freeFiles >= 0 && freeFiles <= files ? (freeFiles, files) : null,
+        };
+
+        long BytesOf(long count) => long.CreateSaturating((Int128)Math.Max(0, count) * blockBytes);
+    }
 
     /// <summary>
     /// Returns null if the file system does not record birth times, libc or the kernel lacks statx, or a container

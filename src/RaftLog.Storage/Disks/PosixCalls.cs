@@ -45,6 +45,9 @@ internal static partial class PosixCalls
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Statx(int directory, string path, int flags, uint mask, Span<byte> status);
 
+    [LibraryImport("libc", EntryPoint = "statvfs", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int StatVfs(string path, Span<long> status);
+
     /// <summary>posix_fallocate, which returns its error number.</summary>
     [LibraryImport("libc", EntryPoint = "posix_fallocate")]
     public static partial int FAllocate(SafeFileHandle file, long offset, long length);

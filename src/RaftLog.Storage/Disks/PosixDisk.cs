@@ -195,7 +195,7 @@ public sealed class PosixDisk : IDisk
         {
             // On Unix any path will do: DriveInfo asks statvfs about the path itself.
             var drive = new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(_root)! : _root);
-            return new DiskSpace(drive.AvailableFreeSpace, drive.TotalSize);
+            return FileStatus.MeasureVolume(_root) ?? new DiskSpace(drive.AvailableFreeSpace, drive.TotalSize);
         });
 
     /// <inheritdoc/>

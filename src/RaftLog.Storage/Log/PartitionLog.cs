@@ -285,6 +285,9 @@ public sealed class PartitionLog : IFlushable
             _services.TailBudget.Charge(_tail, LastIndex + 1, bytes: 0);
     }
 
+    /// <summary>Returns the disk space of each segment, oldest first. Thread-safe; blocks.</summary>
+    public SegmentUsage[] MeasureSegments() => SegmentUsage.Measure(_state, _files, Options);
+
     /// <summary>Sets the observer for write results. Call once, before the first append.</summary>
     public void Attach(ILogObserver observer) => _writer.Attach(observer);
 

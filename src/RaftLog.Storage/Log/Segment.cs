@@ -38,6 +38,9 @@ internal sealed class Segment
     /// </summary>
     public bool HasSnapshot { get; set; }
 
+    /// <summary>The size of the snapshot file; null until <see cref="SegmentUsage"/> has measured it.</summary>
+    public long? SnapshotBytes { get; set; }
+
     /// <summary>
     /// The size including pending writes. Inexact after a truncation, until the writer has applied it.
     /// </summary>

@@ -23,7 +23,9 @@ internal sealed class DiskAdmission(DiskReserve reserve, long unwrittenBytesMax)
     internal SpaceLevel Level =>
         reserve.IsInUse || Volatile.Read(ref _stalledLogs) > 0
             ? SpaceLevel.Full
-            : _last.Rule.LevelOf(FreeBytes, _last.IsFull);
+            : (SpaceLevel)Math.Max((byte)_last.Rule.LevelOf(FreeBytes, _last.IsFull), (byte)_last.InodeLevel);
+
+    internal bool LacksInodes => _last.InodeLevel == SpaceLevel.Full;
 
     internal bool IsFull => Level == SpaceLevel.Full;
 
@@ -31,7 +33,7 @@ internal sealed class DiskAdmission(DiskReserve reserve, long unwrittenBytesMax)
     internal bool IsAboveCritical => !reserve.IsInUse && FreeBytes >= _last.Rule.CriticalBytes;
 
     internal long RoomForReplicas =>
-        IsFull ? 0
+        IsFull || _last.InodeLevel != SpaceLevel.Sufficient ? 0
         : _last.IsKnown ? _last.Rule.RoomForReplicas(FreeBytes)
         : Unknown;
 
@@ -44,7 +46,10 @@ internal sealed class DiskAdmission(DiskReserve reserve, long unwrittenBytesMax)
     internal void Measured(DiskSpace space, FreeSpaceRule rule)
     {
         Volatile.Write(ref _freeBytes, space.IsKnown ? space.Free - Unwritten.Bytes : Unknown);
-        _last = new(rule, rule.LevelOf(space.Free, _last.IsFull) == SpaceLevel.Full, space.IsKnown);
+        _last = new(rule, rule.LevelOf(space.Free, _last.IsFull) == SpaceLevel.Full, space.IsKnown)
+        {
+            InodeLevel = space.Inodes is var (free, total) ? rule.ForInodes(total).LevelOf(free, LacksInodes) : default,
+        };
     }
 
     internal void UseSpace(long bytes) => Interlocked.Add(ref _freeBytes, -bytes);
@@ -55,5 +60,8 @@ internal sealed class DiskAdmission(DiskReserve reserve, long unwrittenBytesMax)
     /// <summary>True if the disk reserve can cover a command and the unwritten bytes before it.</summary>
     internal bool ReserveCovers(long bytes) => reserve.CanRelease(bytes, ReservePriority.Command);
 
-    private sealed record Measurement(FreeSpaceRule Rule, bool IsFull, bool IsKnown);
+    private sealed record Measurement(FreeSpaceRule Rule, bool IsFull, bool IsKnown)
+    {
+        internal SpaceLevel InodeLevel { get; init; }
+    }
 }

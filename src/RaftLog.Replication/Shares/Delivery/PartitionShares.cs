@@ -29,6 +29,7 @@ public sealed class PartitionShares
 
     /// <summary>The groups that the coordinators reported for this retention check; null if unknown.</summary>
     private volatile string[]? _readers;
+    private volatile Tuple<Offset, string?>? _oldestUnfinished;
 
     internal PartitionShares(
         PublishedPartition partition,
@@ -55,6 +56,9 @@ public sealed class PartitionShares
         _readers is { } readers && _partition.Status.CanServe
             ? Progress.UnionBy(readers.Select(ProgressAtStart), static group => group.GroupId)
             : Progress;
+
+    /// <summary>The result of the last <see cref="PublishOldestUnfinished"/>.</summary>
+    internal (Offset Start, string? Group) OldestUnfinished => _oldestUnfinished?.ToValueTuple() ?? default;
 
     /// <summary>Returns the progress of a group without state that will start at the log start offset.</summary>
     public ShareProgress ProgressAtStart(string groupId)
@@ -144,6 +148,9 @@ public sealed class PartitionShares
     /// <summary>Sets the result of <see cref="IShareReaderLookup"/> for retention. Thread-safe.</summary>
     internal void SetReaders(IEnumerable<string>? groupIds) => _readers = groupIds?.ToArray();
 
+    /// <summary>Updates <see cref="OldestUnfinished"/>, in any role. Thread-safe.</summary>
+    internal void PublishOldestUnfinished() => _pump.Post(() => _oldestUnfinished = FindOldestUnfinished().ToTuple());
+
     /// <summary>
     /// Returns the offset up to which retention may delete now, and starts the dead letters that let it go further.
     /// Pump only.
@@ -158,14 +165,9 @@ public sealed class PartitionShares
         if (policy == ShareRetention.Delete)
             return expiredEnd;
 
-        if (!_table.IsUsed)
-            return Offset.Zero;
-        var end = _table.Groups.Select(static group => group.Value.StartOffset).Append(expiredEnd).Min();
-        if (end < expiredEnd && policy == ShareRetention.DeadLetter)
+        if (policy == ShareRetention.DeadLetter && _table.Groups.Any(group => group.Value.StartOffset < expiredEnd))
             Post(null, static (leader, _) => leader.AdvanceAll());
-
-        // A group has no state here before its first fetch, for example in an added partition.
-        return _readers?.Except(_table.Groups.Select(static group => group.Key)).Any() == false ? end : Offset.Zero;
+        return _readers is null ? Offset.Zero : Offset.Min(expiredEnd, FindOldestUnfinished().Start);
     }
 
     /// <summary>Called after the partition has published its status.</summary>
@@ -200,6 +202,19 @@ public sealed class PartitionShares
             group.Advance();
             work(leader, group, reply);
         });
+
+    /// <summary>Returns the first offset that a group may still need, and that group if it is known.</summary>
+    private (Offset Start, string? Group) FindOldestUnfinished()
+    {
+        // A group has no state here before its first fetch, for example in an added partition.
+        var stateless = _readers?.Except(_table.Groups.Select(static group => group.Key)).FirstOrDefault();
+        if (stateless is not null || !_table.IsUsed)
+            return (Offset.Zero, stateless);
+        return _table
+            .Groups.Select(static (Offset Start, string? Group) (group) => (group.Value.StartOffset, group.Key))
+            .Append((Start: new Offset(long.MaxValue), Group: null))
+            .MinBy(static each => each.Start);
+    }
 
     private bool Leads(Term term) => _log.CanServe && _log.Term == term;
 

@@ -60,7 +60,7 @@ internal sealed record LeaderTerm(
     /// Returns the offset up to which local retention would evict; 0 for a topic that stays whole on disk.
     /// </summary>
     internal Offset EvictableEnd(RemoteCatalog catalog, bool isDiskLow, Offset limit) =>
-        Partition.Settings is { Compaction: null, IsInternal: false, Tiering: { Uploads: true } settings }
+        Partition.Settings is { MayEvict: true, Tiering: var settings }
         && (isDiskLow || settings is not { LocalRetentionBytes: null, LocalRetentionMs: null })
         // The objects of a formerly compacted topic must lose their deleted keys first.
         && Offset.Max(catalog.CleanedEnd, LogStart) >= Source.State.CleanedByAll

@@ -79,6 +79,9 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     /// <summary>The size of the frames that recovery would replay.</summary>
     public long UsedBytes => _file?.UsedBytes ?? 0;
 
+    /// <summary>The size of the preallocated file; 0 without one.</summary>
+    public long FileBytes => _file is null ? 0 : _options.Bytes;
+
     FlushPriority IFlushable.Priority => FlushPriority.Background;
 
     long IFlushable.BacklogBytes => 0;
@@ -464,8 +467,7 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
     {
         try
         {
-            // The WAL is an optimization, so it never takes the last free space.
-            if (Disk.GetSpace().Free < 8 * _options.Bytes)
+            if (!FreeSpaceRule.HasRoomForWal(Disk.GetSpace().Free, _options.Bytes))
                 return;
 
             // An earlier release writes to its logs before the controller rejects it for its format level.
