@@ -5,7 +5,6 @@ using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Tiering;
-using RaftLog.Server.Cluster.Backup;
 using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.Cluster.Elections;

@@ -1,4 +1,4 @@
-namespace RaftLog.Server.Cluster.Backup;
+namespace RaftLog.Server.Cluster;
 
 /// <summary>Sends the requests for many partitions at a time, on the caller's synchronization context.</summary>
 internal static class Concurrently
