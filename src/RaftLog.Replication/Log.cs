@@ -87,7 +87,7 @@ internal static partial class Log
     internal static partial void DiskReserveReached(ILogger logger, long free, long reserve);
 
     [LoggerMessage(
-        2032,
+        2035,
         LogLevel.Warning,
         "Disk full: only {Free} of {Total} inodes are free, so produces are rejected. 'raftlog cluster health' names their holders"
     )]

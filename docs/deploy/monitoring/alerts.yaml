@@ -155,7 +155,7 @@ groups:
         labels: { severity: critical, problem: diskFull }
         annotations:
           summary: Broker {{ $labels.instance }} rejects produce requests, because its disk is full.
-          description: Enlarge the filesystem, or trim the largest topics; see 'A disk is full' in docs/operating/runbook.md. The broker resumes automatically.
+          description: Run 'raftlog cluster health', which names the holders of the space and the way to release them; see 'A disk is full' in docs/operating/runbook.md. The broker resumes automatically.
 
       - alert: RaftLogDiskFailed
         expr: raftlog_disk_failed == 1
@@ -234,12 +234,12 @@ groups:
   - name: raftlog-machines
     rules:
       - alert: RaftLogDiskFilling
-        expr: raftlog_disk_free_bytes / raftlog_disk_total_bytes < 0.15
+        expr: raftlog_disk_filling == 1
         for: 10m
         labels: { severity: warning, problem: diskLow }
         annotations:
-          summary: Less than 15 % of the disk of {{ $labels.instance }} is free.
-          description: Enlarge the filesystem, shorten retention or reassign partitions. raftlog_topic_size_bytes shows which topics use the space.
+          summary: The disk of {{ $labels.instance }} is running out of bytes or inodes.
+          description: raftlog_disk_used_bytes and raftlog_disk_used_inodes show the holders, and 'raftlog cluster health' names the way to release them.
 
       - alert: RaftLogDiskSlow
         expr: histogram_quantile(0.99, rate(raftlog_storage_fsync_duration_seconds_bucket[5m])) > 0.25

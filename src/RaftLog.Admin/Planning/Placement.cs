@@ -10,8 +10,8 @@ namespace RaftLog.Admin.Planning;
 /// <remarks>
 /// The data replicas follow the rule of <see cref="RackMap"/> among themselves, and the witness then follows the rule
 /// too. Repeated planning converges, because no balancing step undoes another. None puts more replicas or votes of a
-/// partition into one rack, or fills a disk beyond <see cref="FreeSpaceRule.BalancingUsageMax"/>, and disk usage is evened out by
-/// swaps, which keep the replica counts.
+/// partition into one rack, or fills a disk beyond <see cref="FreeSpaceRule.BalancingUsageMax"/>, and disk usage is
+/// evened out by swaps, which keep the replica counts.
 /// </remarks>
 internal sealed class Placement
 {

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace RaftLog.Storage.Disks;
 
 /// <summary>
-/// Reads metadata with Linux's statx and statvfs. Their layouts are the same on all 64-bit architectures, in native byte
-/// order.
+/// Reads metadata with Linux's statx and statvfs. Their layouts are the same on all 64-bit architectures, in native
+/// byte order.
 /// </summary>
 internal static class FileStatus
 {

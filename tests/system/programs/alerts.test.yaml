@@ -121,8 +121,7 @@ tests:
 
   - interval: 1m
     input_series:
-      - { series: 'raftlog_disk_free_bytes{job="raftlog",instance="a"}', values: 16x9 14x60 }
-      - { series: 'raftlog_disk_total_bytes{job="raftlog",instance="a"}', values: 100x70 }
+      - { series: 'raftlog_disk_filling{job="raftlog",instance="a"}', values: 0x9 1x60 }
     promql_expr_test:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
       - expr: ALERTS
