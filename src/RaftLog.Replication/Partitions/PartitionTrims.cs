@@ -98,7 +98,9 @@ internal sealed class PartitionTrims(
         }
 
         var localStart = Offset.Max(Offset.Max(state.LogStartOffset, notices.LogStartOffset), VerifiedEnd);
-        if (localStart <= _log.FirstOffset)
+
+        // If the two offsets are equal, the log may still start with segments that have no records.
+        if (localStart < _log.FirstOffset || localStart == Offset.Zero)
             return;
         var current = (localStart, _log.LastSegmentIndex);
         if (_settled == current)

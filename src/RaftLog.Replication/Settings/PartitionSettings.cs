@@ -102,6 +102,8 @@ public sealed record PartitionSettings
             SegmentLifetimeMin = IsMirrored ? TimeSpan.FromMinutes(1) : TimeSpan.Zero,
             IndexIntervalBytes = IndexIntervalBytes,
             IsCompacted = Compaction is not null,
+            AgesOnlyWithRecords = true,
+            RecordPriority = IsInternal ? ReservePriority.Coordinator : ReservePriority.Records,
             SyncMode = SyncsBeforeAck ? SyncMode.Durable : SyncMode.Memory,
         };
 

@@ -34,6 +34,12 @@ public sealed record LogOptions
     /// </summary>
     public bool IsCompacted { get; init; }
 
+    /// <summary>The priority with which the log's records use the disk reserve.</summary>
+    public ReservePriority RecordPriority { get; init; }
+
+    /// <summary>True if a segment without records is not rolled by age, as in a partition's log.</summary>
+    public bool AgesOnlyWithRecords { get; init; }
+
     /// <summary>Whether entries are acknowledged after the fsync or after the write.</summary>
     public SyncMode SyncMode { get; init; } = SyncMode.Durable;
 

@@ -53,6 +53,24 @@ public class RetentionTests
     }
 
     [Fact]
+    public void An_idle_partition_collects_no_segments_from_its_elections()
+    {
+        var disk = new MemoryDisk();
+        for (var start = 0; start < 5; start++)
+        {
+            using var broker = new Broker(disk, NoPeriodicRetention);
+            broker.Time.SetUtcNow(broker.Time.GetUtcNow() + (2 * start * Day));
+            var partition = broker.Open(AWeek);
+            if (start == 0)
+                Produce(broker, partition, Ago(broker, Day * 30));
+            Enforce(broker);
+
+            Assert.Equal((1, 1), (partition.Status.LogStartOffset.Value, partition.SegmentCount));
+            broker.Stop();
+        }
+    }
+
+    [Fact]
     public void Records_that_are_older_than_the_first_of_their_segment_stay_in_it()
     {
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);

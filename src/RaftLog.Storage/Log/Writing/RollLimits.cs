@@ -26,6 +26,9 @@ internal static class RollLimits
     /// </summary>
     private static bool IsOld(Segment active, RaftGroupId group, LogOptions options, long? timestampMs, long nowMs)
     {
+        // Otherwise an idle partition would get an empty segment from every election or command after segment.ms.
+        if (options.AgesOnlyWithRecords && active.FirstTimestampMs is null && timestampMs is null)
+            return false;
         var ageMs = options.SegmentAge.TotalMilliseconds - JitterMs(active, group, options);
         if (active.FirstTimestampMs is not { } firstMs || firstMs < 0)
             return active.CreatedTimeMs > 0 && nowMs > 0 && Math.Abs(nowMs - active.CreatedTimeMs) > ageMs;
