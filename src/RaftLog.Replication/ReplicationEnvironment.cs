@@ -6,6 +6,7 @@ using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Replicas.Disks;
 using RaftLog.Replication.Replicas.Recovery;
 using RaftLog.Replication.Tiering;
+using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Log.Wal;
@@ -93,6 +94,9 @@ public sealed class ReplicationEnvironment
             new LogServices(Flusher, Payloads, TailBudget, Checkpoint, Directory.Folders)
             {
                 FreeDiskBytesMin = Options.FreeDiskBytesMin,
+                CompactedSegmentBytesMax = FindVolumeBytes() is { } bytes
+                    ? FreeSpaceRule.CompactedSegmentBytesMax(bytes)
+                    : null,
                 Reserve = Directory.Reserve,
                 Wal = Wal,
             },
@@ -122,5 +126,17 @@ public sealed class ReplicationEnvironment
             Space = new(),
             Leadership = new(Options.HandoversMax, disk),
         };
+    }
+
+    private long? FindVolumeBytes()
+    {
+        try
+        {
+            return Directory.Disk.GetSpace() is { IsKnown: true } space ? space.Total : null;
+        }
+        catch (DiskException)
+        {
+            return null;
+        }
     }
 }

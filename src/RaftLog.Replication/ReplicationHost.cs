@@ -509,13 +509,14 @@ public sealed class ReplicationHost : IDisposable
     {
         var scansPartitions = ++_skippedScans > _registry.PartitionCount / PartitionsPerMaintenance;
         SpaceCheck.Run(retriesWrites: scansPartitions);
+        var isAnyDiskFull = ClusterSpace.FullBrokers.Any();
         _retention.CheckClock();
         if (scansPartitions)
         {
             _skippedScans = 0;
             _partitionServices.ProducerLimits.IsOverBrokerLimit =
                 Partitions.Sum(static partition => (long)partition.ProducerCount) > ProducerLimits.BrokerMax;
-            Cleaner.RunMaintenance();
+            Cleaner.RunMaintenance(isAnyDiskFull);
             _account.UpdateIfDue(Space, _services.Admission.Level);
         }
 
@@ -532,6 +533,6 @@ public sealed class ReplicationHost : IDisposable
                 partition.Tiering.Tick(SpaceCheck.WantsEviction);
         }
 
-        return _retention.RunIfDueAsync(isAnyDiskFull: ClusterSpace.FullBrokers.Any());
+        return _retention.RunIfDueAsync(isAnyDiskFull);
     }
 }

@@ -100,10 +100,10 @@ public sealed class Cleaner : IIoJob
         Schedule();
     }
 
-    /// <summary>Called by the periodic maintenance.</summary>
-    internal void RunMaintenance()
+    /// <summary>Called by the periodic maintenance. While a disk is full, every call checks for work.</summary>
+    internal void RunMaintenance(bool isAnyDiskFull)
     {
-        var isDue = _calendar.GetElapsedTime(_lastCheck) >= _options.Interval;
+        var isDue = isAnyDiskFull || _calendar.GetElapsedTime(_lastCheck) >= _options.Interval;
         if (isDue)
             _lastCheck = _calendar.GetTimestamp();
         CheckPartitions(isDue);
@@ -194,7 +194,7 @@ public sealed class Cleaner : IIoJob
             owner.ReportCorruption(e.Corruption);
             FailPass(owner, e.Message);
         }
-        catch (StorageFailedException e)
+        catch (Exception e) when (e is StorageFailedException or DiskException)
         {
             FailPass(owner, e.Message);
         }
@@ -210,7 +210,8 @@ public sealed class Cleaner : IIoJob
     private Work? Begin(ReplicaCompactor owner)
     {
         var (failures, failedAt) = owner.Failures;
-        if (!owner.IsPending || (failures > 0 && _time.GetElapsedTime(failedAt) < BackoffAfter(failures)))
+        var isBackingOff = failures > 0 && _time.GetElapsedTime(failedAt) < BackoffAfter(failures);
+        if (!owner.IsPending || (isBackingOff && !owner.HasGainedSpace))
             return null;
         var began = _time.GetTimestamp();
         if (_keys is null || !_keys.TryGetTarget(out var keys))
@@ -226,7 +227,7 @@ public sealed class Cleaner : IIoJob
         var status = work.Pass.Step((int)Math.Clamp(_options.BytesPerSecond, 1, _options.StepBytes));
         _throttleDebtBytes += work.Pass.BytesRead + work.Pass.BytesWritten - before;
         if (status != RewriteStatus.More)
-            work.Owner.LacksSpace = status == RewriteStatus.NoSpace;
+            work.Owner.BytesNeeded = work.Pass.BytesNeeded ?? 0;
         switch (status)
         {
             case RewriteStatus.More:
@@ -238,7 +239,12 @@ public sealed class Cleaner : IIoJob
                 EndWork();
                 break;
             case RewriteStatus.NoSpace:
-                FailPass(work.Owner, "there is no disk space (ENOSPC) or file descriptor (EMFILE) for a new segment");
+                FailPass(
+                    work.Owner,
+                    work.Pass.BytesNeeded is { } bytes
+                        ? $"the rewrite of a segment needs {bytes} bytes of disk space"
+                        : "there is no disk space (ENOSPC) or file descriptor (EMFILE) for a new segment"
+                );
                 break;
             default:
                 throw new InvariantBrokenException($"Unknown outcome {status} of a rewrite.");

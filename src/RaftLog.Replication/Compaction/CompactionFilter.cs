@@ -110,7 +110,7 @@ internal sealed class CompactionFilter : IRecordSelector
         return true;
     }
 
-    /// <summary>Records that a corrupt segment is left unfiltered.</summary>
+    /// <summary>Records that a segment is left unfiltered, because it is corrupt or too large for the disk.</summary>
     internal void SkipSegment() => _hasSkipped = true;
 
     /// <summary>

@@ -29,6 +29,9 @@ internal sealed class CompactionPass(
 
     internal long BytesWritten => _rewrite?.BytesWritten ?? 0;
 
+    /// <inheritdoc cref="LogRewrite.BytesNeeded"/>
+    internal long? BytesNeeded => _rewrite?.BytesNeeded;
+
     /// <summary>Processes about <paramref name="bytesMax"/> more bytes.</summary>
     /// <exception cref="StorageFailedException">A disk operation failed.</exception>
     /// <exception cref="LogCorruptException">
@@ -39,6 +42,8 @@ internal sealed class CompactionPass(
         if (_rewrite is not null)
         {
             var status = _rewrite.Step(bytesMax);
+            if (BytesNeeded is not null)
+                filter.SkipSegment();
             if (status == RewriteStatus.Done)
                 log.Rewriter.SaveProgress(filter.Outcome.Complete.ToBytes(), generation);
             return status;

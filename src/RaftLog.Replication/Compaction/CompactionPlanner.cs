@@ -24,6 +24,20 @@ internal readonly struct CompactionPlanner(
     /// </summary>
     internal const int MarksMax = 32;
 
+    /// <summary>A smaller active segment is not worth a roll and a pass, even on a full disk.</summary>
+    private const int UrgentRollBytesMin = 256 << 10;
+
+    /// <summary>The worst level among the disks of the partition's replicas.</summary>
+    internal SpaceLevel Space { get; init; }
+
+    /// <summary>The space that each segment takes besides its entries. A merge frees it.</summary>
+    internal long SegmentOverheadBytes { get; init; }
+
+    private double DirtyRatioMin =>
+        Space == SpaceLevel.Sufficient
+            ? settings.MinDirtyRatio
+            : Math.Min(settings.MinDirtyRatio, FreeSpaceRule.DirtyRatioMax);
+
     /// <summary>
     /// True if some tombstones or markers have not started their retention period. That period starts only when every
     /// replica has compacted past them.
@@ -32,12 +46,21 @@ internal readonly struct CompactionPlanner(
         progress.Expiring?.Last >= MarkedEnd(last);
 
     /// <summary>
-    /// True if the active segment must be rolled because of its age. An idle partition has no append to trigger the
-    /// roll.
+    /// True if the active segment must be rolled because of its age, or so that compaction can free a full disk. An
+    /// idle partition has no append to trigger the roll.
     /// </summary>
-    internal bool WantsRoll(Offset logEndOffset, long segmentMs) =>
-        logEndOffset > segments[^1].BaseOffset
-        && IsOverdue(Math.Min(segmentMs, settings.MaxLagMs), segments[^1].CreatedTimeMs);
+    internal bool WantsRoll(Offset cleanEnd, Offset logEndOffset, long segmentMs)
+    {
+        var active = segments[^1];
+        if (logEndOffset <= active.BaseOffset)
+            return false;
+        if (IsOverdue(Math.Min(segmentMs, settings.MaxLagMs), active.CreatedTimeMs))
+            return true;
+        if (Space != SpaceLevel.Full || active.Bytes < Math.Max(UrgentRollBytesMin, SegmentOverheadBytes))
+            return false;
+        SegmentBoundary[] rolled = [.. segments, new(default, logEndOffset, 0, -1, -1) { CreatedTimeMs = nowMs ?? 0 }];
+        return DueEnd(rolled, cleanEnd) == logEndOffset;
+    }
 
     /// <summary>
     /// Returns the next compaction order, with <c>RetainedBatchOffsets</c> copied from the last order, or null if none
@@ -52,7 +75,7 @@ internal readonly struct CompactionPlanner(
         if (nowMs is { } timeMs && WantsMark(last, progress) && cleanedByAll > MarkedEnd(last))
             marks = Thinned(marks.Add(new CleanMark(Offset.Min(cleanedByAll, last.End), timeMs)));
 
-        var end = DueEnd(last.End);
+        var end = DueEnd(segments, last.End);
         var due = DueHorizon(marks);
         var horizon = end > last.End || due > progress.Expiring?.First ? Offset.Max(last.Horizon, due) : last.Horizon;
         if (end == last.End && horizon == last.Horizon && marks == last.Marks)
@@ -79,17 +102,18 @@ internal readonly struct CompactionPlanner(
     /// Returns the end of the closed segments that are stable and old enough, if the dirty ratio or the maximum lag is
     /// reached.
     /// </summary>
-    private Offset DueEnd(Offset cleanEnd)
+    private Offset DueEnd(SegmentBoundary[] log, Offset cleanEnd)
     {
         var (end, bytes, dirtyBytes, isOverdue) = (cleanEnd, 0.0, 0.0, false);
-        for (var i = 0; i + 1 < segments.Length; i++)
+        for (var i = 0; i + 1 < log.Length; i++)
         {
-            var (segment, next) = (segments[i], segments[i + 1]);
+            var (segment, next) = (log[i], log[i + 1]);
+            var size = segment.Bytes + SegmentOverheadBytes;
             if (next.BaseOffset > cleanEnd && next.BaseOffset > segment.BaseOffset)
             {
                 if (
                     next.BaseOffset > lastStableOffset
-                    || (settings.MinLagMs > 0 && !HasPassed(settings.MinLagMs, WrittenMs(i)))
+                    || (settings.MinLagMs > 0 && !HasPassed(settings.MinLagMs, WrittenMs(log, i)))
                 )
                     break;
                 end = next.BaseOffset;
@@ -97,13 +121,13 @@ internal readonly struct CompactionPlanner(
 
                 // Count only the uncompacted share of the segment's bytes. cleanEnd may fall inside this segment,
                 // because an earlier leader had different segment boundaries.
-                dirtyBytes += segment.Bytes * Math.Min(1, (double)(end - cleanEnd) / (end - segment.BaseOffset));
+                dirtyBytes += size * Math.Min(1, (double)(end - cleanEnd) / (end - segment.BaseOffset));
             }
 
-            bytes += segment.Bytes;
+            bytes += size;
         }
 
-        return isOverdue || dirtyBytes >= settings.MinDirtyRatio * bytes ? end : cleanEnd;
+        return isOverdue || dirtyBytes >= DirtyRatioMin * bytes ? end : cleanEnd;
     }
 
     private Offset DueHorizon(ImmutableArray<CleanMark> marks)
@@ -123,11 +147,11 @@ internal readonly struct CompactionPlanner(
     /// Returns the time by which a closed segment was written. A time from a clock that ran ahead is replaced by the
     /// creation time of a later segment.
     /// </summary>
-    private long WrittenMs(int position)
+    private long WrittenMs(SegmentBoundary[] log, int position)
     {
-        var writtenMs = segments[position].LastAppendTimeMs;
-        while ((writtenMs <= 0 || IsInFuture(writtenMs)) && ++position < segments.Length)
-            writtenMs = segments[position].CreatedTimeMs;
+        var writtenMs = log[position].LastAppendTimeMs;
+        while ((writtenMs <= 0 || IsInFuture(writtenMs)) && ++position < log.Length)
+            writtenMs = log[position].CreatedTimeMs;
         return writtenMs;
     }
 

@@ -31,6 +31,7 @@ internal sealed class ReplicaCompactor(
     private const int RetentionParts = 8;
 
     private readonly PartitionLog _log = log.Store;
+    private volatile CompactionOrder _committed = CompactionOrder.None;
     private volatile CompactionOrder _order = CompactionOrder.None;
     private volatile CompactionProgress _progress = CompactionProgress.None;
     private volatile Assignment? _assignment;
@@ -38,12 +39,12 @@ internal sealed class ReplicaCompactor(
     internal PublishedPartition Partition => partition;
 
     /// <summary>The last committed order. Thread-safe.</summary>
-    internal CompactionOrder Order => _order;
+    internal CompactionOrder Order => _committed;
 
     /// <summary>This replica's compaction progress. Thread-safe.</summary>
     internal CompactionProgress Progress => _progress;
 
-    /// <summary>True until this replica has executed the last committed compaction order. Thread-safe.</summary>
+    /// <summary>True until this replica has executed the last order. Thread-safe.</summary>
     internal bool IsPending => !_progress.Satisfies(_order);
 
     /// <summary>
@@ -51,8 +52,11 @@ internal sealed class ReplicaCompactor(
     /// </summary>
     internal (int Count, long Timestamp) Failures { get; set; }
 
-    /// <summary>True if the last pass has failed for lack of disk space. Set by the cleaner.</summary>
-    internal bool LacksSpace { get; set; }
+    /// <summary>The disk space that the last pass has lacked; 0 if none. Set by the cleaner.</summary>
+    internal long BytesNeeded { get; set; }
+
+    /// <summary>True if the rewrite for which the last pass lacked space would fit now. Blocks.</summary>
+    internal bool HasGainedSpace => BytesNeeded > 0 && BytesNeeded < _log.Rewriter.DraftBytesMax();
 
     /// <summary>Reads the progress of earlier runs from the disk, before the replica starts. Blocks.</summary>
     internal void Load()
@@ -76,9 +80,16 @@ internal sealed class ReplicaCompactor(
     /// <summary>Called with the last committed order when the commit index advances.</summary>
     internal void Committed(CompactionOrder order)
     {
-        if (ReferenceEquals(_order, order))
+        if (ReferenceEquals(_committed, order))
             return;
-        (partition.CompactionHorizon, _order) = (order.Horizon, order);
+        (partition.CompactionHorizon, _committed) = (order.Horizon, order);
+        Execute(order);
+    }
+
+    /// <summary>Starts on a committed order, or on a part of one that this log has not received yet.</summary>
+    internal void Execute(CompactionOrder order)
+    {
+        _order = order;
         pump.Post(Assign);
     }
 

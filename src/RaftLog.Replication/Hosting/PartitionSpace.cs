@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Settings;
 using RaftLog.Storage.Log;
 
@@ -63,7 +64,8 @@ internal sealed class PartitionSpace(Partition partition, Cleaner cleaner, long 
             : _settings.Compaction?.MinLagMs > Math.Max(0, nowMs - segment.LastAppendTimeMs) ? CompactionObstacle.MinLag
             : status.LastStableOffset < Offset.Min(segment.End, status.HighWatermark)
                 ? CompactionObstacle.OpenTransaction
-            : partition.Compaction.Compactor.LacksSpace ? CompactionObstacle.NoSpace
+            : partition.Compaction.Compactor.BytesNeeded > 0 || status.Health == ReplicaHealth.DiskFull
+                ? CompactionObstacle.NoSpace
             : CompactionObstacle.None;
         return (DiskHolderKind.UncompactedRecords, obstacle);
     }

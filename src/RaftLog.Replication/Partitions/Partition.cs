@@ -457,7 +457,7 @@ public sealed class Partition : IReplicaListener
         _produces.Committed(index);
         _trims.DropSegments();
         CheckForMissingSegments();
-        Compaction.Compactor.Committed(_state.Compaction.LastCommitted);
+        Compaction.Committed();
     }
 
     void IReplicaListener.Ticked()
@@ -572,6 +572,7 @@ public sealed class Partition : IReplicaListener
         return new(
             compactor,
             _log,
+            _pump,
             Replica,
             Replica.Commands,
             tracker,
@@ -579,7 +580,8 @@ public sealed class Partition : IReplicaListener
             orders,
             _state.Producers,
             Mirror.CompactableEnd,
-            _services.Clock
+            _services.Clock,
+            _services.Replicas.Admission
         );
     }
 

@@ -21,9 +21,13 @@ internal sealed class ReplicaCompactionTracker(
 {
     private Dictionary<Member, Offset>? _responses;
     private (Term Term, LogIndex Configuration) _requestedIn;
+    private (Term Term, Offset End) _announced;
 
     /// <summary>The offset up to which this replica's log is durably compacted.</summary>
     internal Offset End { get; set; }
+
+    /// <summary>The <see cref="End"/> of the current term's leader, as of its last request; 0 if unknown.</summary>
+    internal Offset LeaderEnd => _announced.Term == node.Term ? _announced.End : Offset.Zero;
 
     /// <inheritdoc cref="MissedCompactionDetector.HasMissedCompaction"/>
     internal bool HasMissedCompaction => missed.HasMissedCompaction;
@@ -74,9 +78,15 @@ internal sealed class ReplicaCompactionTracker(
         if (message.Term != node.Term || message.ToReplica != node.ReplicaUuid || message.CleanedEnd < Offset.Zero)
             return true;
         if (message.Kind == RaftMessageKind.CleanedRequest)
+        {
+            _announced = (node.Term, message.CleanedEnd);
             Send(RaftMessageKind.CleanedResponse, sender, Offset.Min(End, message.CleanedEnd));
+        }
         else if (_responses is not null && node.Configuration.IsMember(sender))
+        {
             _responses[sender] = message.CleanedEnd;
+        }
+
         return true;
     }
 

@@ -87,6 +87,14 @@ internal sealed class ReplicatedLog
     /// <summary>True on a leader that can commit records only with the help of a full disk.</summary>
     internal bool LacksSpaceToCommit => !_node.HasSpaceForRecords(replicasMin: 1);
 
+    /// <summary>The worst level among the disks of the members that store records.</summary>
+    internal SpaceLevel WorstSpaceLevel =>
+        _node.SpaceLevels.Count == 0
+            ? SpaceLevel.Sufficient
+            : _node
+                .Configuration.AllMembers()
+                .Max(member => member.IsWitness ? default : _node.SpaceLevels.GetValueOrDefault(member.Node));
+
     /// <summary>
     /// True if an announced trim covers the whole log. The next entry from the leader then starts a segment, as the
     /// trim entry would.

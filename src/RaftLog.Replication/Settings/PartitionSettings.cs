@@ -1,5 +1,6 @@
 using RaftLog.Configs;
 using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Replication.Settings;
 

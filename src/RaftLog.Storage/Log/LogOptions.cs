@@ -1,3 +1,5 @@
+using RaftLog.Storage.Node;
+
 namespace RaftLog.Storage.Log;
 
 /// <summary>The settings of one log. Settings that exist in Kafka have the same name and meaning.</summary>

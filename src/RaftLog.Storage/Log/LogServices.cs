@@ -22,10 +22,12 @@ public sealed record LogServices(
 )
 {
     /// <summary>
-    /// The minimum free disk space for produce requests, as passed to <see cref="FreeSpaceRule.For"/>. A rewrite stops
-    /// before the free space falls to this value.
+    /// The minimum free disk space for produce requests, as passed to <see cref="FreeSpaceRule.For"/>.
     /// </summary>
     public long FreeDiskBytesMin { get; init; }
+
+    /// <summary>See <see cref="FreeSpaceRule.CompactedSegmentBytesMax"/>; null for no limit.</summary>
+    public long? CompactedSegmentBytesMax { get; init; }
 
     /// <summary>
     /// The reserved disk space that lets commands and elections be written on a full disk; null if there is no reserve.
@@ -40,4 +42,13 @@ public sealed record LogServices(
     /// entries. May block.
     /// </summary>
     public Action<LogCorruption>? BeforeTruncatingCorruptTail { get; init; }
+
+    /// <summary>Returns the options with the limits of this node.</summary>
+    internal LogOptions Limit(LogOptions options) =>
+        options.IsCompacted && CompactedSegmentBytesMax is { } bytesMax && bytesMax < options.SegmentBytes
+            ? options with
+            {
+                SegmentBytes = bytesMax,
+            }
+            : options;
 }

@@ -49,7 +49,8 @@ internal sealed class OperationQueue
     /// Returns the queue's priority for the disk reserve. Writes are ordered, so a command also needs space for the
     /// records before it.
     /// </summary>
-    public ReservePriority FindReservePriority()
+    /// <param name="ofRecords">The priority of this log's records.</param>
+    public ReservePriority FindReservePriority(ReservePriority ofRecords)
     {
         var kinds = _operations
             .OfType<AppendOperation>()
@@ -59,9 +60,10 @@ internal sealed class OperationQueue
         var mayFreeSpace = kinds.Contains(EntryKind.Command) || _operations.First?.Value is ResetOperation;
         if (mayFreeSpace && !kinds.Contains(EntryKind.Data))
             return ReservePriority.Essential;
-        return mayFreeSpace || kinds.Contains(EntryKind.NoOp) || kinds.Contains(EntryKind.Configuration)
+        var isRoll = kinds.Count == 0 && _operations.First?.Value is RollOperation;
+        return mayFreeSpace || isRoll || kinds.Contains(EntryKind.NoOp) || kinds.Contains(EntryKind.Configuration)
             ? ReservePriority.Command
-            : ReservePriority.Records;
+            : ofRecords;
     }
 
     public void Append(ReadOnlySpan<LogEntry> entries)

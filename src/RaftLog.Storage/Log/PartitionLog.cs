@@ -50,7 +50,7 @@ public sealed class PartitionLog : IFlushable
         LogRecovery found
     )
     {
-        (_files, _options, _services, Group) = (files, new LiveOptions(options), services, group);
+        (_files, _options, _services, Group) = (files, new LiveOptions(services.Limit(options)), services, group);
         Segment[] segments =
             found.Corruption is null && found.Segments.Count > 0
                 ? [.. found.Segments]
@@ -316,7 +316,7 @@ public sealed class PartitionLog : IFlushable
         lock (_state.Gate)
         {
             var syncs = options.SyncMode == SyncMode.Durable && _options.Current.SyncMode == SyncMode.Memory;
-            _options.Current = options;
+            _options.Current = _services.Limit(options);
             if (!syncs)
                 return;
             _state.AckableIndex = LogIndex.Min(

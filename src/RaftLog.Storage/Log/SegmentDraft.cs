@@ -2,6 +2,7 @@ using System.Buffers;
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log.Format;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
@@ -57,6 +58,18 @@ internal sealed class SegmentDraft : IDisposable
     /// <summary>The retention timestamp of the oldest batch; null while the draft has no batch.</summary>
     public long? OldestTimeMs { get; private set; }
 
+    /// <summary>Supplies space on a full disk; null if the draft may not use it.</summary>
+    public DiskReserve? Reserve { get; init; }
+
+    /// <summary>True if a full disk abandons the draft instead of failing the write.</summary>
+    public bool IsOptional { get; init; }
+
+    /// <summary>The bytes that are on the disk so far.</summary>
+    public long FileBytes => _file is null ? 0 : _writtenBytes;
+
+    /// <summary>True after <see cref="Abandon"/>.</summary>
+    public bool IsAbandoned { get; private set; }
+
     private string Path => _files.PathOf(Segment.FirstIndex, SegmentNames.DraftSuffix);
 
     /// <summary>Created on the first write, so that a small draft without changes never touches the disk.</summary>
@@ -88,11 +101,13 @@ internal sealed class SegmentDraft : IDisposable
         _gap = entry with { Kind = EntryKind.Gap };
     }
 
-    /// <summary>Completes and syncs the file, still under its temporary name.</summary>
+    /// <summary>Completes and syncs the file, still under its temporary name, unless it is abandoned.</summary>
     public void Seal()
     {
         EndGap();
         WriteBuffered();
+        if (IsAbandoned)
+            return;
         Span<byte> header = stackalloc byte[SegmentHeader.Length];
         (_header with { Rewrite = _mark with { NextIndex = Content.LastIndex + 1, Bytes = Content.Bytes } }).Write(
             header
@@ -121,9 +136,17 @@ internal sealed class SegmentDraft : IDisposable
     public void Dispose()
     {
         ArrayPool<byte>.Shared.Return(_buffer);
+        Abandon();
+    }
+
+    /// <summary>Deletes the file, unless it was handed over. Further entries only count towards the size.</summary>
+    public void Abandon()
+    {
+        IsAbandoned = true;
         if (_file is null)
             return;
         _file.Dispose();
+        _file = null;
         try
         {
             _files.Disk.DeleteFile(Path);
@@ -156,7 +179,7 @@ internal sealed class SegmentDraft : IDisposable
 
     private void Buffer(ReadOnlySpan<byte> bytes)
     {
-        while (!bytes.IsEmpty)
+        while (!bytes.IsEmpty && !IsAbandoned)
         {
             if (_buffered == BufferBytes)
                 WriteBuffered();
@@ -169,12 +192,28 @@ internal sealed class SegmentDraft : IDisposable
 
     private void WriteBuffered()
     {
-        File.Write(_buffer.AsSpan(0, _buffered), _writtenBytes);
+        if (IsAbandoned)
+            return;
+        try
+        {
+            if (Reserve is null)
+                Write();
+            else
+                Reserve.RunWithReserve(Write, _buffered, ReservePriority.Command);
+        }
+        catch (DiskException e) when (e.Failure == DiskFailure.Full && IsOptional)
+        {
+            Abandon();
+            return;
+        }
+
         _writtenBytes += _buffered;
         _buffered = 0;
         if (_writtenBytes - _syncedBytes < UnsyncedBytesMax)
             return;
         File.SyncData();
         _syncedBytes = _writtenBytes;
+
+        void Write() => File.Write(_buffer.AsSpan(0, _buffered), _writtenBytes);
     }
 }

@@ -49,13 +49,21 @@ public sealed class DiskReserve
 
     /// <summary>True if the reserve can cover a write of this size. Does not block.</summary>
     public bool CanRelease(long bytes, ReservePriority priority) =>
-        priority switch
+        priority == ReservePriority.Essential ? Bytes > 0 : bytes <= AvailableTo(priority);
+
+    /// <summary>Returns the largest write that the reserve covers; may be negative. Does not block.</summary>
+    public long AvailableTo(ReservePriority priority)
+    {
+        var largest = Volatile.Read(ref _largestBytes);
+        var kept = priority switch
         {
-            ReservePriority.Records => Bytes - bytes - OverheadBytes
-                >= Math.Max(TargetBytes, Volatile.Read(ref _largestBytes)) / 2,
-            ReservePriority.Command => Bytes - bytes - OverheadBytes >= Volatile.Read(ref _largestBytes) / 8,
-            _ => Bytes > 0,
+            ReservePriority.Records => Math.Max(TargetBytes, largest) / 2,
+            ReservePriority.Coordinator => largest / 4,
+            ReservePriority.Command => largest / 8,
+            _ => 0,
         };
+        return Bytes - OverheadBytes - kept;
+    }
 
     /// <summary>Frees space for a write that has failed with <see cref="DiskFailure.Full"/>. Blocks.</summary>
     /// <returns>True when the caller should retry the write.</returns>
@@ -73,19 +81,21 @@ public sealed class DiskReserve
     /// <summary>
     /// Runs an idempotent write. While it fails because the disk is full, releases reserved space and retries. Blocks.
     /// </summary>
-    public void RunWithReserve(Action write)
+    public void RunWithReserve(Action write, long bytes = 0, ReservePriority priority = ReservePriority.Essential)
     {
         ArgumentNullException.ThrowIfNull(write);
-        while (true)
+        for (var hasReleased = false; ; hasReleased = true)
         {
             try
             {
                 write();
+                if (hasReleased)
+                    Reclaim();
                 return;
             }
             catch (DiskException e) when (e.Failure == DiskFailure.Full)
             {
-                if (!TryRelease())
+                if (!TryRelease(bytes, priority))
                     throw;
             }
         }
@@ -119,6 +129,24 @@ public sealed class DiskReserve
                 Volatile.Write(ref _largestBytes, _bytes);
             _isInUse &= _bytes < TargetBytes;
             return _bytes - before;
+        }
+    }
+
+    /// <summary>
+    /// Takes back the space that a write has left over, or that compaction has freed, before another program does.
+    /// Blocks, and never throws.
+    /// </summary>
+    internal void Reclaim(long bytesMax = 2 * OverheadBytes)
+    {
+        try
+        {
+            // The file system may need a block to record the allocation.
+            if (IsInUse && Math.Min(bytesMax, _disk.GetSpace().Free) is var spare && Refill(spare) == 0)
+                Refill(spare - IDiskFile.BlockBytes);
+        }
+        catch (DiskException)
+        {
+            // The periodic check refills the reserve.
         }
     }
 

@@ -12,7 +12,12 @@ public enum ReservePriority
     /// </summary>
     Records,
 
-    /// <summary>An election, or a command such as a trim, with the unwritten records before it.</summary>
+    /// <summary>A coordinator's records, such as offset commits. Compaction returns their space.</summary>
+    Coordinator,
+
+    /// <summary>
+    /// An election, a roll, a step of compaction, or a command such as a trim, with the unwritten records before it.
+    /// </summary>
     Command,
 
     /// <summary>

@@ -22,6 +22,16 @@ public sealed class FreeSpaceRuleTests
         Assert.Equal(minimum, FreeSpaceRule.For(1000, volume).MinimumBytes);
 
     [Theory]
+    [InlineData(64L << 20)]
+    [InlineData(1L << 40)]
+    public void The_rewrite_of_a_compacted_segment_fits_on_a_disk_that_accepts_only_commits(long volume) =>
+        Assert.InRange(
+            2 * FreeSpaceRule.CompactedSegmentBytesMax(volume),
+            1,
+            FreeSpaceRule.For(FreeSpaceRule.DefaultMinFreeDisk, volume).CriticalBytes
+        );
+
+    [Theory]
     [InlineData(500, 300)]
     [InlineData(150, 0)]
     public void New_replicas_may_use_only_the_space_above_the_low_threshold(long free, long room) =>

@@ -113,7 +113,7 @@ public sealed class LogRepairer
                 return null;
             try
             {
-                if (!_log.Rewriter.HasDiskSpaceFor(source.WrittenBytes))
+                if (!_log.Rewriter.FitsRepair(source.WrittenBytes))
                     return null;
                 _log.Rewriter.EndPass();
                 var draft = new SegmentDraft(

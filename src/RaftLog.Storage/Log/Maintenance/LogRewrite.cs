@@ -5,15 +5,12 @@ namespace RaftLog.Storage.Log.Maintenance;
 
 /// <summary>
 /// One compaction pass over closed segments, run in blocking steps of a size that the caller chooses. Each new segment
-/// atomically replaces a run of old segments, oldest first, so an interrupted pass leaves a rewritten prefix. Must not
-/// run on the pump.
+/// atomically replaces a run of old segments, oldest first. A segment whose rewrite does not fit on the disk is left
+/// for the next pass, for which the later segments may make room. Must not run on the pump.
 /// </summary>
 public sealed class LogRewrite : IDisposable
 {
-    /// <summary>
-    /// Free space is checked each time the new segment (the draft) grows by this many bytes. The first increment is
-    /// always allowed, so that compaction can still free a nearly full disk.
-    /// </summary>
+    /// <summary>Free space is checked each time the new segment (the draft) grows by this many bytes.</summary>
     private const int GrantBytes = 8 << 20;
 
     private readonly LogRewriter _log;
@@ -51,7 +48,10 @@ public sealed class LogRewrite : IDisposable
     /// <summary>Bytes of entries that went into new segments so far.</summary>
     public long BytesWritten { get; private set; }
 
-    /// <summary>The exclusive end of the durably rewritten range.</summary>
+    /// <summary>The space that the smallest skipped rewrite needs; null if all have fitted on the disk.</summary>
+    public long? BytesNeeded { get; private set; }
+
+    /// <summary>The exclusive end of the range that is durably rewritten or skipped.</summary>
     public LogIndex DoneEnd { get; private set; }
 
     /// <summary>
@@ -131,7 +131,7 @@ public sealed class LogRewrite : IDisposable
                 return ContinueAt(second);
             if (_log.HasPendingSwap)
                 return RewriteStatus.NoSpace;
-            _grantedBytes = GrantBytes;
+            _grantedBytes = 0;
             _merge = _log.NewMerge();
             _merge.Open(first, second);
         }
@@ -141,14 +141,14 @@ public sealed class LogRewrite : IDisposable
         var readBefore = BytesRead;
         do
         {
-            if (!MayGrow(_merge.Draft))
-                return RewriteStatus.NoSpace;
+            AbandonIfTooLarge(_merge.Draft);
             if (TakeEntry(_merge))
                 continue;
             if (
                 _merge.Next.FirstIndex >= _end
                 || _corrupt.Contains(_merge.Next)
                 || !_merge.HasRoomForNext(_mergeSpanMs)
+                || !HasSpaceForNext(_merge)
             )
                 return Finish(_merge);
             if (_log.FindClosed(_merge.Next.FirstIndex) is not var (source, next) || source != _merge.Next)
@@ -159,13 +159,21 @@ public sealed class LogRewrite : IDisposable
         return RewriteStatus.More;
     }
 
-    private bool MayGrow(SegmentDraft draft)
+    /// <summary>The pass reads on, because a segment without changes needs no space at all.</summary>
+    private void AbandonIfTooLarge(SegmentDraft draft)
     {
-        if (draft.Content.Bytes < _grantedBytes)
-            return true;
-        _grantedBytes = draft.Content.Bytes + GrantBytes;
-        return _log.HasDiskSpaceFor(GrantBytes);
+        var bytes = draft.Content.Bytes;
+        if (bytes < _grantedBytes || draft.IsAbandoned)
+            return;
+        _grantedBytes = Math.Min(bytes + GrantBytes, _log.DraftBytesMax(draft.FileBytes));
+        if (bytes >= _grantedBytes)
+            draft.Abandon();
     }
+
+    /// <summary>The next segment may have nothing to remove, and must not cost the draft what it has freed.</summary>
+    private bool HasSpaceForNext(SegmentMerge merge) =>
+        !merge.Draft.IsAbandoned
+        && merge.Draft.Content.Bytes + merge.Next.WrittenBytes < _log.DraftBytesMax(merge.Draft.FileBytes);
 
     private bool TakeEntry(SegmentMerge merge)
     {
@@ -182,18 +190,29 @@ public sealed class LogRewrite : IDisposable
         if (merge.HasChanges)
         {
             merge.Draft.Seal();
-            if (_log.Swap(merge) is not RewriteStatus.Done and var status)
+            if (merge.Draft.IsAbandoned)
+            {
+                // A write can fail below the limit, and a retry then needs a higher one.
+                var bytes = Math.Max(merge.Draft.Content.Bytes, _log.DraftBytesMax());
+                BytesNeeded = Math.Min(BytesNeeded ?? bytes, bytes);
+            }
+            else if (_log.Swap(merge) is not RewriteStatus.Done and var status)
+            {
                 return status;
+            }
         }
 
         EndMerge();
+        _log.ReclaimReserve();
         return ContinueAt(merge.Next);
     }
 
     private RewriteStatus ContinueAt(Segment next)
     {
         DoneEnd = LogIndex.Min(next.FirstIndex, _end);
-        return DoneEnd < _end ? RewriteStatus.More : RewriteStatus.Done;
+        return DoneEnd < _end ? RewriteStatus.More
+            : BytesNeeded is null ? RewriteStatus.Done
+            : RewriteStatus.NoSpace;
     }
 
     private void EndMerge()

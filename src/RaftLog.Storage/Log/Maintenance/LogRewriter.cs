@@ -4,6 +4,7 @@ using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log.Caching;
 using RaftLog.Storage.Log.Reading;
 using RaftLog.Storage.Log.Writing;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log.Maintenance;
 
@@ -101,6 +102,9 @@ public sealed class LogRewriter
             return _isStopped || from >= end ? end : _reader.Scan(from, end, bytesMax, scanner, skips);
     }
 
+    /// <inheritdoc cref="RewriteSpace.DraftBytesMax"/>
+    public long DraftBytesMax(long draftBytes = 0) => RewriteSpace.DraftBytesMax(_files.Disk, _services, draftBytes);
+
     /// <summary>Begins a pass over the segments that hold a range of entries. Ends any previous pass.</summary>
     /// <param name="from">The first index to filter.</param>
     /// <param name="end">
@@ -183,15 +187,13 @@ public sealed class LogRewriter
             _pass = null;
     }
 
-    internal SegmentMerge NewMerge() => new(_files, _log.Group, _log.Options, _services.Pool);
+    internal SegmentMerge NewMerge() => new(_files, _log.Group, _log.Options, _services);
 
-    /// <summary>True if the broker would still accept produce requests after writing this many more bytes.</summary>
-    internal bool HasDiskSpaceFor(long bytes)
-    {
-        var space = _files.Disk.GetSpace();
-        return !space.IsKnown
-            || space.Free - bytes >= FreeSpaceRule.For(_services.FreeDiskBytesMin, space.Total).ResumeBytes;
-    }
+    /// <inheritdoc cref="RewriteSpace.FitsRepair"/>
+    internal bool FitsRepair(long bytes) => RewriteSpace.FitsRepair(_files.Disk, _services, bytes);
+
+    /// <inheritdoc cref="DiskReserve.Reclaim"/>
+    internal void ReclaimReserve() => _services.Reserve?.Reclaim(long.MaxValue);
 
     /// <summary>
     /// Returns the segment that holds an index (or else the first segment) and its successor. Returns null if the

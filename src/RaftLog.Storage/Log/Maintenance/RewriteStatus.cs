@@ -14,8 +14,6 @@ public enum RewriteStatus : byte
     /// <summary>The source segments were trimmed, or the log was reset or closed.</summary>
     LogChanged,
 
-    /// <summary>
-    /// Another segment would leave too little free space to accept produce requests, or file descriptors are exhausted.
-    /// </summary>
+    /// <summary>The rewrite of a segment does not fit on the disk, or file descriptors are exhausted.</summary>
     NoSpace,
 }

@@ -8,7 +8,7 @@ namespace RaftLog.Storage.Log.Maintenance;
 /// <summary>
 /// Reads consecutive closed segments and writes their retained entries into one draft. Not thread-safe.
 /// </summary>
-internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOptions options, PayloadPool pool)
+internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOptions options, LogServices services)
     : ISegmentReplacement,
         IDisposable
 {
@@ -76,12 +76,23 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
             _largeFiles.Add(file);
         else
             _smallFile = file;
-        _reader = new SegmentReader(file, pool, ReadBytes, source.Start, source.PreviousTerm, source.WrittenBytes);
+        _reader = new SegmentReader(
+            file,
+            services.Pool,
+            ReadBytes,
+            source.Start,
+            source.PreviousTerm,
+            source.WrittenBytes
+        );
         if (_draft is not null)
             return;
         var header = SegmentHeader.TryRead(file, group, out _, out var problem)
             ?? throw LogCorruptException.Of(CorruptionKind.BadSegmentHeader, path, 0, source.FirstIndex, problem);
-        _draft = new SegmentDraft(files, source, header, options.IndexIntervalBytes);
+        _draft = new SegmentDraft(files, source, header, options.IndexIntervalBytes)
+        {
+            Reserve = services.Reserve,
+            IsOptional = true,
+        };
     }
 
     /// <summary>Filters the open source's next entry into the draft.</summary>
@@ -150,7 +161,7 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
                 reader.Problem
             );
         var end = Next.Start with { Position = source.WrittenBytes };
-        return new CorruptRangeFinder(files, pool)
+        return new CorruptRangeFinder(files, services.Pool)
             .Examine(source, _smallFile ?? _largeFiles[^1], reader, known: null, end)
             .Corruption;
     }

@@ -23,6 +23,7 @@ internal sealed partial class LogWriter(
     private ILogObserver? _observer;
     private long _bytesSinceCheckpoint;
     private bool _isDiskFull;
+    private bool _hasUsedReserve;
     private bool _isTruncationPending;
     private long _unsyncedBytes;
     private long _unsyncedSinceMs = -1;
@@ -196,6 +197,9 @@ internal sealed partial class LogWriter(
 
         WriteCheckpointIfDue();
         store.WriteRebuiltIndexes();
+        if (_hasUsedReserve)
+            reserve?.Reclaim();
+        _hasUsedReserve = false;
 
         // Trim last, one segment at a time: deleting a large file takes longer than writing and syncing new entries.
         var mayTrimMore = store.Trim(segmentsMax: 1) > 0;
@@ -376,9 +380,10 @@ internal sealed partial class LogWriter(
             return false;
         long bytes;
         ReservePriority priority;
+        var ofRecords = options.Current.RecordPriority;
         lock (state.Gate)
-            (bytes, priority) = (state.Queue.PendingBytes, state.Queue.FindReservePriority());
-        return reserve.TryRelease(bytes, priority);
+            (bytes, priority) = (state.Queue.PendingBytes, state.Queue.FindReservePriority(ofRecords));
+        return _hasUsedReserve = reserve.TryRelease(bytes, priority);
     }
 
     /// <summary>

@@ -31,6 +31,48 @@ public sealed class PlannerTests
     public void Closed_segments_are_compacted_once_the_dirty_ratio_is_reached(long cleanEnd, double ratio, long? end) =>
         Assert.Equal(end, Next(Settings with { MinDirtyRatio = ratio }, Done(cleanEnd), 6000)?.End.Value);
 
+    [Theory]
+    [InlineData(SpaceLevel.Sufficient, null)]
+    [InlineData(SpaceLevel.Low, 400L)]
+    public void A_low_disk_does_not_wait_for_the_topics_ratio(SpaceLevel space, long? end)
+    {
+        var planner = new CompactionPlanner(Settings, Segments, new(500), 6000) { Space = space };
+
+        Assert.Equal(end, planner.Next(Done(300), CompactionProgress.None, Offset.Zero)?.End.Value);
+    }
+
+    [Theory]
+    [InlineData(0, null)]
+    [InlineData(1 << 20, 400L)]
+    public void Small_segments_with_large_snapshots_are_merged(long snapshotBytes, long? end)
+    {
+        SegmentBoundary[] segments = [Segments[0] with { Bytes = 1 << 20 }, .. Segments[1..]];
+        var planner = new CompactionPlanner(Settings, segments, new(500), 6000)
+        {
+            SegmentOverheadBytes = snapshotBytes,
+        };
+
+        Assert.Equal(end, planner.Next(Done(100), CompactionProgress.None, Offset.Zero)?.End.Value);
+    }
+
+    [Theory]
+    [InlineData(SpaceLevel.Low, 1 << 20, 500, false)]
+    [InlineData(SpaceLevel.Full, 1 << 20, 500, true)]
+    [InlineData(SpaceLevel.Full, 1 << 10, 500, false)]
+    [InlineData(SpaceLevel.Full, 1 << 20, 450, false)]
+    public void A_full_disk_closes_the_active_segment_if_compaction_can_then_take_it(
+        SpaceLevel space,
+        long bytes,
+        long stable,
+        bool rolls
+    )
+    {
+        SegmentBoundary[] segments = [.. Segments[..^1], Segments[^1] with { Bytes = bytes }];
+        var planner = new CompactionPlanner(Settings, segments, new(stable), 6000) { Space = space };
+
+        Assert.Equal(rolls, planner.WantsRoll(new(400), new(500), segmentMs: 60_000));
+    }
+
     [Fact]
     public void Nothing_is_compacted_beyond_the_last_stable_offset() =>
         Assert.Equal(200, Next(Settings, Done(0), 6000, stable: 299)?.End.Value);
@@ -77,7 +119,7 @@ public sealed class PlannerTests
         var planner = new CompactionPlanner(Settings with { MinLagMs = 3000 }, segments, new(500), nowMs);
 
         Assert.Equal(end, planner.Next(Done(0), CompactionProgress.None, Offset.Zero)?.End.Value);
-        Assert.True(planner.WantsRoll(new(500), segmentMs: 60_000));
+        Assert.True(planner.WantsRoll(Offset.Zero, new(500), segmentMs: 60_000));
     }
 
     [Fact]

@@ -11,10 +11,12 @@ namespace RaftLog.Storage.Tests.Log;
 
 /// <summary>
 /// After a fault at any point of a rewrite, each run of segments is entirely old or entirely new, and new runs precede
-/// old runs.
+/// old runs, except those that did not fit on the disk.
 /// </summary>
 public class RewriteFaultTests
 {
+    private const string SecondRunOnly = "1 2 3 4 5 6 7 8 [9-12] [13-14] 15 [16-16] 17";
+
     /// <summary>The log before a pass of <see cref="Keeps"/>, and after each of its two swaps.</summary>
     private static readonly string[] Stages =
     [
@@ -105,7 +107,7 @@ public class RewriteFaultTests
                     thrown is null || (thrown is StorageFailedException && failure == DiskFailure.Io),
                     thrown?.ToString()
                 );
-                Assert.Contains(log.Shape(), Stages);
+                Assert.Contains(log.Shape(), failure == DiskFailure.Full ? [.. Stages, SecondRunOnly] : Stages);
                 if (failure == DiskFailure.Full)
                     Assert.Empty(log.Failures);
                 if (log.Failures.Count > 0)
@@ -213,6 +215,30 @@ public class RewriteFaultTests
 
         AssertNoDraft(disk);
         Assert.Empty(log.Failures);
+    }
+
+    [Fact]
+    public void A_segment_that_does_not_fit_is_rewritten_after_later_segments_have_made_room()
+    {
+        var disk = new SimulatedDisk(9);
+        var log = new LogHarness(disk, freeDiskBytesMin: 2 << 20);
+        for (var i = 1; i <= 40; i++)
+        {
+            log.AppendData(1, valueBytes: 1 << 20);
+            if (i % 20 == 0)
+                log.Roll();
+        }
+
+        log.Flush();
+        disk.CapacityBytes = disk.UsedBytes + (4 << 20);
+        var filter = Keeping(static index => index <= 16);
+
+        var first = log.Begin(filter);
+        Assert.Equal(RewriteStatus.NoSpace, first.Finish());
+        Assert.InRange(first.BytesNeeded ?? 0, 16 << 20, 17 << 20);
+
+        Assert.Equal(RewriteStatus.Done, log.Begin(filter).Finish());
+        Assert.InRange(disk.UsedBytes, 16 << 20, 18 << 20);
     }
 
     [Fact]
