@@ -94,6 +94,13 @@ internal static partial class Log
     internal static partial void InodesExhausted(ILogger logger, long free, long total);
 
     [LoggerMessage(
+        2033,
+        LogLevel.Warning,
+        "Deleted the quarantined log {Path}, because disk space is low and the other replicas of {Replica} have its records"
+    )]
+    internal static partial void QuarantineReleased(ILogger logger, string path, string replica);
+
+    [LoggerMessage(
         2008,
         LogLevel.Information,
         "Disk space recovered: {Free} bytes are free, and produces are accepted"
@@ -169,7 +176,7 @@ internal static partial class Log
     [LoggerMessage(
         2013,
         LogLevel.Error,
-        "{Replica} is corrupt on this broker: {Reason}. Its files are moved to the folder 'quarantine' and stay there until you delete them. The replica is refilled from the leader"
+        "{Replica} is corrupt on this broker: {Reason}. Its files are moved to the folder 'quarantine'. The replica is refilled from the leader"
     )]
     internal static partial void ReplicaQuarantined(ILogger logger, string replica, string reason);
 

@@ -40,6 +40,7 @@ public sealed class ReplicationHost : IDisposable
     private readonly LeadershipDrains _drains;
     private readonly HighWatermarkCheckpoint _highWatermarks;
     private readonly DiskAccount _account;
+    private readonly QuarantineRelease _quarantine;
 
     private readonly RetentionCheck _retention;
 
@@ -76,6 +77,7 @@ public sealed class ReplicationHost : IDisposable
         Rollback = new(environment.Journal, _registry);
         _opener = new(_registry, _storage, Rollback, _partitionServices);
         _deletions = new(_registry, _storage, io, logger);
+        _quarantine = new(_registry, environment.Directory, _deletions, io, logger);
         Witnesses = new(_registry, _storage, _opener, _deletions);
         Restorer = new(_storage, Rollback, _deletions, io, _services.Calendar);
         _highWatermarks = new(_registry, _storage, time);
@@ -508,6 +510,10 @@ public sealed class ReplicationHost : IDisposable
     private Task Maintain()
     {
         var scansPartitions = ++_skippedScans > _registry.PartitionCount / PartitionsPerMaintenance;
+
+        // Before the check, which retries stalled writes: a refill's failed write can leave much of the disk free.
+        if (_services.Admission.Level != SpaceLevel.Sufficient)
+            _quarantine.Run();
         SpaceCheck.Run(retriesWrites: scansPartitions);
         var isAnyDiskFull = ClusterSpace.FullBrokers.Any();
         _retention.CheckClock();

@@ -258,14 +258,17 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// Durably renames a corrupt replica's folder into quarantine, if the folder exists. Quarantined folders stay until
-    /// the operator deletes them, because each may hold the last copy of some records.
+    /// Durably renames a corrupt replica's folder into quarantine, if the folder exists. It may hold the last copy of
+    /// some records.
     /// </summary>
-    public void Quarantine(string directory)
+    /// <param name="directory">The replica's folder.</param>
+    /// <param name="redundantIn">The term in which the other replicas had all its entries; null without proof.</param>
+    /// <returns>False if the folder does not exist.</returns>
+    public bool Quarantine(string directory, Term? redundantIn = null)
     {
         DiskPath.Check(directory);
         using (_trashGate.EnterScope())
-            MoveInto(QuarantineDirectory, [directory]);
+            return MoveInto(QuarantineDirectory, [directory], RedundantLog.SuffixOf(redundantIn));
     }
 
     /// <summary>
@@ -368,7 +371,7 @@ public sealed class DataDirectory : IDisposable
         }
     }
 
-    private void MoveInto(string folder, IReadOnlyCollection<string> directories)
+    private bool MoveInto(string folder, IReadOnlyCollection<string> directories, string suffix = "")
     {
         foreach (var directory in directories)
             Folders.Forget(directory);
@@ -380,7 +383,7 @@ public sealed class DataDirectory : IDisposable
 
         // An earlier call may have renamed these folders, and then failed to sync.
         if (moved.Count == 0 && !_unsyncedFolders.Contains(folder))
-            return;
+            return false;
         Disk.CreateDirectory(folder);
         Disk.SyncDirectory(""); // otherwise a power failure could lose the folder and its contents
         var taken = Disk.ListDirectories(folder).ToHashSet(StringComparer.Ordinal);
@@ -389,7 +392,7 @@ public sealed class DataDirectory : IDisposable
         {
             var number = 0;
             string target;
-            do target = string.Create(CultureInfo.InvariantCulture, $"{DiskPath.NameOf(directory)}.{number++}");
+            do target = string.Create(CultureInfo.InvariantCulture, $"{DiskPath.NameOf(directory)}.{number++}{suffix}");
             while (!taken.Add(target));
             Disk.Rename(directory, DiskPath.Combine(folder, target));
         }
@@ -400,6 +403,7 @@ public sealed class DataDirectory : IDisposable
         foreach (var parent in parents)
             Disk.SyncDirectory(parent);
         _unsyncedFolders.Remove(folder);
+        return moved.Count > 0;
     }
 
     private static DataDirectory OpenLocked(IDisk disk, DataDirectoryOptions options, IDisposable heldLock)

@@ -285,8 +285,11 @@ internal sealed class ReplicaRecovery(
             Log.ReplicaQuarantined(logger, Name, reason);
         corrupt.Close();
         storage.ForgetCheckpoint(key);
+
+        // A running replica stops for a refill only once a leader has its entries, unless the two logs disagree.
+        var isRedundant = hints.Corruption is { Kind: not (CorruptionKind.Diverged or CorruptionKind.ForeignGroup) };
         if (keepsCopy)
-            storage.Directory.Quarantine(directory);
+            storage.Directory.Quarantine(directory, isRedundant ? _replica.Term : null);
         else
             storage.Directory.MoveToTrash(directory);
         var empty = storage.OpenLog(key, directory, options);

@@ -59,6 +59,13 @@ internal sealed class CorruptionRepair(
     internal bool IsLost(LogCorruption corruption, bool isUploaded) =>
         (_isOnlyCopy && !isUploaded) || ranges.IsLost(corruption);
 
+    /// <summary>
+    /// True if a log that was redundant in an earlier term still is: no unclean election has followed, and either the
+    /// refill has finished, or the others have a live leader and a majority.
+    /// </summary>
+    internal bool IsStillRedundant(Term provedIn) =>
+        Detected is null && !node.Term.IsInOtherHistoryThan(provedIn) && (!node.IsSuspect || MayGoOffline);
+
     /// <summary>Reports the corruption found during recovery. Called when the replica starts.</summary>
     internal void Started()
     {

@@ -469,6 +469,29 @@ public sealed class RefillTests
         }
     }
 
+    [Fact]
+    public void A_low_disk_deletes_only_the_quarantined_logs_whose_records_the_others_have()
+    {
+        using var cluster = Ready();
+        var disk = cluster[3].Disk;
+        Fill(cluster, 30);
+        cluster.Run(500);
+        var unproved = $"{DiskPath.NameOf(FolderOf(cluster[3]))}.9";
+        disk.CreateDirectory(DiskPath.Combine(DataDirectory.QuarantineDirectory, unproved));
+        RequireRefill(cluster[3]);
+        cluster.RunUntil(() => IsWhole(cluster[3]), 4000, "refilled");
+        Assert.Single(RedundantLog.List(disk));
+
+        (disk.CapacityBytes, disk.ForeignBytes) = (1L << 30, 940L << 20);
+        for (var run = 0; run < 2; run++)
+        {
+            _ = cluster[3].Host?.RunMaintenanceAsync();
+            cluster.Run(1000);
+        }
+
+        Assert.Equal([unproved], disk.ListDirectories(DataDirectory.QuarantineDirectory));
+    }
+
     internal static bool IsWhole(TestNode node) =>
         node.Partition() is { IsRefilling: false, Corruption: null } partition
         && partition.Status.Health == ReplicaHealth.Healthy;
