@@ -536,7 +536,7 @@ public sealed class ReplicationHost : IDisposable
         {
             remote.Tick();
             foreach (var partition in Partitions)
-                partition.Tiering.Tick(SpaceCheck.WantsEviction);
+                partition.TickTiering(SpaceCheck.WantsEviction, isAnyDiskFull);
         }
 
         return _retention.RunIfDueAsync(isAnyDiskFull);

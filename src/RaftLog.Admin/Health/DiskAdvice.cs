@@ -70,7 +70,7 @@ internal static class DiskAdvice
             ),
             DiskHolderKind.UnfinishedJobs => new(
                 $"unfinished jobs of {topic}",
-                $"Retention waits for {(holder.Group is { } group ? $"share group {UserText.Escape(group)}" : "the share groups")}, so start the workers. Or delete all jobs of {topic}.",
+                $"Retention waits for {(holder.Group is { } group ? $"share group {UserText.Escape(group)}" : "the share groups")}, so start the workers, and shorten the retention, which deletes only finished jobs. Or delete all jobs of {topic}.",
                 trimAll
             ),
             DiskHolderKind.FinishedJobs => new(
@@ -85,7 +85,7 @@ internal static class DiskAdvice
             ),
             DiskHolderKind.UploadedRecords => new(
                 $"local copies of {topic}",
-                $"The leader evicts uploaded segments when less than {FreeSpaceRule.EvictionPercent} % of its own disk is free. Or evict them now, which deletes no record.",
+                $"The leader evicts uploaded segments when less than {FreeSpaceRule.EvictionPercent} % of its disk is free, or a replica is full. Or evict them now, which deletes no record.",
                 $"raftlog topic config set {topic} local.retention.ms=1s"
             ),
             DiskHolderKind.MirroredRecords => new(

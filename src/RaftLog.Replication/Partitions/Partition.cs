@@ -48,6 +48,7 @@ public sealed class Partition : IReplicaListener
     private volatile bool _isRefilling;
     private volatile bool _hasQuorumSpace = true;
     private volatile int _producerCount;
+    private volatile bool _hasFullReplica;
 
     internal Partition(
         PublishedPartition published,
@@ -450,6 +451,14 @@ public sealed class Partition : IReplicaListener
 
     bool IReplicaListener.NeedsTicks =>
         _reassignment.NeedsTicks || _produces.NeedsTicks || _trims.IsInProgress || Mirror.IsPromotionDue;
+
+    /// <summary>Called by maintenance. Only the leader can evict, so it also does for a full follower.</summary>
+    internal void TickTiering(bool isDiskLow, bool isAnyDiskFull)
+    {
+        if (isAnyDiskFull && Status.IsLeader)
+            _pump.Post(() => _hasFullReplica = _log.WorstSpaceLevel == SpaceLevel.Full);
+        Tiering.Tick(isDiskLow || (isAnyDiskFull && _hasFullReplica));
+    }
 
     void IReplicaListener.Committed(LogIndex index)
     {
