@@ -50,6 +50,7 @@ part_simulator() {
   run "backups, replayed" "$cluster_simulator" backups --seeds "$(seeds 3)" --replay
   job=search run "share groups" "$simulator" shares --seeds "$(seeds 100)" --events 10000
   job=search run "full disks" "$simulator" disks --seeds "$(seeds 30)"
+  job=search run "holders of full disks" "$cluster_simulator" disks --seeds "$(seeds 50)"
   job=search run "backups" "$cluster_simulator" backups --seeds "$(seeds 50)"
   for model in unclean-elections restores promotions; do
     job=search run "branches, $model" "$cluster_simulator" $model --seeds "$(seeds 30)"

@@ -41,6 +41,12 @@ public sealed class SimulatedDisk : IDisk
     /// <summary>The space that other programs use on the volume.</summary>
     public long ForeignBytes { get; set; }
 
+    /// <summary>The limit on the number of files, or null for none. Folders take no inode.</summary>
+    public long? CapacityInodes { get; set; }
+
+    /// <summary>The files that other programs have on the volume.</summary>
+    public long ForeignInodes { get; set; }
+
     /// <summary>True to report zero free and total bytes, as ramfs does.</summary>
     public bool ReportsNoSize { get; init; }
 
@@ -145,6 +151,8 @@ public sealed class SimulatedDisk : IDisk
             {
                 CapacityBytes = CapacityBytes,
                 ForeignBytes = ForeignBytes,
+                CapacityInodes = CapacityInodes,
+                ForeignInodes = ForeignInodes,
                 Counters = Counters.Clone(),
                 _filesMade = _filesMade,
                 _madeAt = _madeAt,
@@ -231,6 +239,8 @@ public sealed class SimulatedDisk : IDisk
                     throw Refused(path, "no such file");
                 _tree.ParentOf(path);
                 BeforeChange?.Invoke(DiskOperation.Open, path);
+                if (CountInodes()?.Free == 0)
+                    throw new DiskException(DiskFailure.Full, path, "no inode left on the simulated disk");
                 _tree.Link(path, node = new SimulatedFile { Number = ++_filesMade });
             }
 
@@ -354,7 +364,8 @@ public sealed class SimulatedDisk : IDisk
     /// <inheritdoc/>
     public DiskSpace GetSpace() =>
         ReportsNoSize ? default
-        : CapacityBytes is { } capacity ? new(Math.Max(0, capacity - ForeignBytes - UsedBytes), capacity)
+        : CapacityBytes is { } capacity
+            ? new(Math.Max(0, capacity - ForeignBytes - UsedBytes), capacity) { Inodes = CountInodes() }
         : Roomy;
 
     internal int Read(SimulatedDiskFile handle, Span<byte> buffer, long position)
@@ -450,6 +461,14 @@ public sealed class SimulatedDisk : IDisk
     }
 
     private static DiskException Refused(string path, string why) => new(DiskFailure.Access, path, why);
+
+    private (long Free, long Total)? CountInodes()
+    {
+        lock (_gate)
+            return CapacityInodes is { } total
+                ? (Math.Max(0, total - ForeignInodes - _tree.Files().Count()), total)
+                : null;
+    }
 
     private SimulatedDisk Crashed(CrashChoice choice)
     {

@@ -1,7 +1,16 @@
+using RaftLog.ClusterSimulator.Disks;
+
 namespace RaftLog.ClusterSimulator.Tests;
 
 public sealed class FullDiskTests
 {
+    public static TheoryData<string> Fillings => [.. Enum.GetNames<DiskFilling>()];
+
+    [Theory]
+    [MemberData(nameof(Fillings))]
+    public Task Following_the_advice_restores_writes_and_loses_only_what_it_names(string filling) =>
+        SimulateAsync(() => new DiskModel(CurrentWorld, Enum.Parse<DiskFilling>(filling)).RunAsync());
+
     [Fact]
     public Task A_broker_stops_cleanly_on_a_volume_that_another_program_has_filled() =>
         SimulateAsync(async () =>

@@ -1,4 +1,5 @@
 using RaftLog.ClusterSimulator.Backups;
+using RaftLog.ClusterSimulator.Disks;
 using RaftLog.ClusterSimulator.Runtime;
 using RaftLog.ClusterSimulator.Seeds;
 
@@ -17,6 +18,7 @@ internal sealed record Model(string Name, Func<World, Task> Scenario)
         ),
         new("promotions", static world => SeedRun.RunAsync(world, Incident.Promotion)),
         new("backups", BackupModel.RunAsync),
+        new("disks", static world => new DiskModel(world, world.Pick(Enum.GetValues<DiskFilling>())).RunAsync()),
     ];
 
     /// <summary>The violation is null if the seed has passed.</summary>

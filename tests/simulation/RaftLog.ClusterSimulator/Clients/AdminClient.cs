@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using RaftLog.Configs;
 
 namespace RaftLog.ClusterSimulator.Clients;
 
@@ -48,13 +49,20 @@ internal sealed partial class AdminClient(KafkaClient client)
     internal Task<DeleteTopicsResponse?> TryDeleteTopicAsync(string name) =>
         SendAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = [name], TimeoutMs = TimeoutMs }, 5);
 
-    internal Task<IncrementalAlterConfigsResponse> SetGroupConfigAsync(string group, string name, string value)
+    internal Task<IncrementalAlterConfigsResponse> SetGroupConfigAsync(string group, string name, string value) =>
+        SetConfigAsync(ConfigResourceType.Group, group, name, value);
+
+    internal Task<IncrementalAlterConfigsResponse> SetConfigAsync(
+        ConfigResourceType type,
+        string owner,
+        string name,
+        string value
+    )
     {
-        const sbyte GroupResource = 32;
         IncrementalAlterConfigsRequest.AlterConfigsResource resource = new()
         {
-            ResourceType = GroupResource,
-            ResourceName = group,
+            ResourceType = (sbyte)type,
+            ResourceName = owner,
             Configs = [new() { Name = name, Value = value }],
         };
         return client.CallAnyAsync<IncrementalAlterConfigsResponse>(
