@@ -40,6 +40,14 @@ internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDi
     private bool DeletesTieredRecords =>
         WillBeTrue(Kafka.RemoteLogDeleteOnDisable) && !WillBeTrue(Kafka.RemoteStorageEnable);
 
+    /// <summary>Prints a warning for each new limit that cannot have its effect.</summary>
+    internal void WarnOfIneffectiveLimits(Invocation run)
+    {
+        var set = changes.Where(static each => each.Value is not null).Select(static each => each.Key);
+        foreach (var warning in new ConfigEffects(After).WarnOf(set))
+            run.Terminal.WriteLines($"Warning: {warning}");
+    }
+
     /// <summary>Returns the dynamic broker config that supplies a topic config's default, or null.</summary>
     internal static string? DefaultOf(string name) =>
         Kafka.Registry.Find(name)?.Synonyms is [var first, ..] ? first.BrokerName : null;

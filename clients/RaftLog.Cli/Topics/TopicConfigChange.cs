@@ -24,6 +24,7 @@ internal abstract class TopicConfigChange : Verb
         var what = $"{DisplayFormat.Count(changes.Count, "config")} of topic {topic}";
         var row = new Row { { "name", topic }, { "configs", Cell.Table(rows) } };
         var retention = new RetentionChange(name => configs.GetValueOrDefault(name).Value, changes);
+        retention.WarnOfIneffectiveLimits(run);
         var confirmation = await retention.FindConfirmationAsync(run, topic);
         var plan =
             confirmation != Confirmation.Never

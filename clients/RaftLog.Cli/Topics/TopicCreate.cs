@@ -55,6 +55,8 @@ internal sealed class TopicCreate : Verb
     {
         var configs = TopicConfigs.RequireUnique(run, run.Get(_configs));
         var admin = await run.ConnectAdminAsync();
+        var given = configs.ToDictionary(static each => each.Key, static string? (each) => each.Value);
+        new RetentionChange(static _ => null, given).WarnOfIneffectiveLimits(run);
         var mayExist = run.Get(_ifNotExists);
         var existing = mayExist
             ? await admin.ListTopicsAsync(run.Token).Select(static topic => topic.Name).ToListAsync(run.Token)

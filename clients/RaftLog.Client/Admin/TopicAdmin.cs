@@ -218,7 +218,7 @@ internal sealed class TopicAdmin(ClientCore client, AdminCalls calls)
                             // The response has no message.
                             Remedy =
                                 result.ErrorCode == ErrorCode.PolicyViolation
-                                    ? "A compacted topic needs tombstones, and a mirror must be trimmed at its source."
+                                    ? "A compacted topic needs tombstones, or delete in its cleanup.policy. A mirror must be trimmed at its source."
                                     : null,
                         }
                     );

@@ -20,6 +20,7 @@ namespace RaftLog.Admin.Models;
 [JsonSerializable(typeof(TopicCreation))]
 [JsonSerializable(typeof(TopicReceipt))]
 [JsonSerializable(typeof(ChangeReceipt))]
+[JsonSerializable(typeof(ConfigReceipt))]
 [JsonSerializable(typeof(ConfigUpdate))]
 [JsonSerializable(typeof(PartitionIncrease))]
 [JsonSerializable(typeof(RecordDeletion))]

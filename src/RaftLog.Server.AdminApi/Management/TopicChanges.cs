@@ -28,7 +28,7 @@ internal static class TopicChanges
                 "alterTopicConfigs",
                 "Sets or resets a topic's configs",
                 json.ConfigUpdate,
-                json.ChangeReceipt,
+                json.ConfigReceipt,
                 AlterConfigsAsync
             ),
             ApiRoute.Post(
@@ -50,7 +50,7 @@ internal static class TopicChanges
             ApiRoute.Delete("topics/{topic}", "deleteTopic", "Permanently deletes a topic", DeleteAsync, TopicId),
         ];
 
-    private static async Task<ChangeReceipt> AlterConfigsAsync(ApiRequest request, ConfigUpdate update)
+    private static async Task<ConfigReceipt> AlterConfigsAsync(ApiRequest request, ConfigUpdate update)
     {
         var topic = request.Topic(request.Name, ApiKey.IncrementalAlterConfigs, AclOperation.AlterConfigs);
         ManagementSteps.Validate(update.Set, update.Delete);
@@ -78,12 +78,23 @@ internal static class TopicChanges
             $"topic {topic.Name}"
         );
         var result = response.Responses[0];
-        return ManagementSteps.ReceiptOf(
+        var receipt = ManagementSteps.ReceiptOf(
             result.ErrorCode,
             "The configs cannot be changed",
             result.ErrorMessage,
             update.DryRun
         );
+        return new(receipt.IsApplied, [.. new ConfigEffects(ValueAfter).WarnOf(update.Set?.Keys ?? [])]);
+
+        string? ValueAfter(string name)
+        {
+            if (update.Set?.GetValueOrDefault(name) is { } value)
+                return value;
+            var owner = update.Delete?.Contains(name) == true ? null : topic;
+            return TopicConfigs.Registry.Find(name) is { } definition
+                ? request.Services.Cluster.Configs.TopicConfig(request.Image, owner, definition).Value
+                : null;
+        }
     }
 
     private static async Task<ChangeReceipt> AddPartitionsAsync(ApiRequest request, PartitionIncrease increase)

@@ -56,7 +56,7 @@ internal static class TopicTrimmer
             throw ApiException.Of(
                 ErrorCode.PolicyViolation,
                 failure,
-                "its cleanup.policy is compact. Produce tombstones, or add delete to the policy."
+                "its cleanup.policy is compact. Tombstones delete single keys, but need disk space. To trim anyway, add delete to the policy."
             );
     }
 

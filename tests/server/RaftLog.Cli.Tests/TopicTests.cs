@@ -146,6 +146,30 @@ public class TopicTests(LiveCluster live)
         await scene.DoAsync($"topic config set orders {config}=1d");
     }
 
+    [Theory]
+    [InlineData("cleanup.policy=compact", "retention.ms=1h", "does not include delete")]
+    [InlineData("share.retention.policy=wait", "retention.bytes=2GiB", "a share group has not finished")]
+    [InlineData("segment.bytes=64MiB", "retention.bytes=8MiB", "only whole segments")]
+    [InlineData("cleanup.policy=delete", "max.compaction.lag.ms=1h", "does not include compact")]
+    [InlineData("remote.storage.enable=false", "local.retention.ms=1h", "remote.storage.enable is false")]
+    public async Task A_limit_that_cannot_have_its_effect_is_set_with_a_warning(
+        string other,
+        string limit,
+        string reason
+    )
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync($"topic config set orders {other} --yes");
+
+        var set = await scene.DoAsync($"topic config set orders {limit} --yes");
+        var created = await scene.DoAsync($"topic create orders2 -c {other} -c {limit} --dry-run");
+        var unlimited = await scene.DoAsync("topic config set orders retention.ms=-1 --yes");
+
+        Assert.Contains(reason, set.Error, StringComparison.Ordinal);
+        Assert.Contains(reason, created.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("Warning", unlimited.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Partitions_only_grow()
     {
