@@ -91,6 +91,20 @@ export interface Disk {
     logBytes: number;
     isFull: boolean;
     largest: { topic: string; partition: number; bytes: number }[];
+    totalInodes?: number | null;
+    freeInodes?: number | null;
+    /** Missing for a broker of an earlier release. */
+    holders?: DiskHolder[] | null;
+}
+
+export interface DiskHolder {
+    kind: string;
+    topic: string | null;
+    description: string;
+    bytes: number;
+    files: number;
+    advice: string;
+    command: string | null;
 }
 
 export interface Balancer extends PartialResponse {

@@ -2,14 +2,14 @@ import { html, nothing } from 'lit';
 import { customElement } from 'lit/decorators.js';
 import { pollInterval } from '../api/intervals';
 import { Poll } from '../api/poll';
-import type { Disk, Items, PartialResponse } from '../api/shapes';
+import type { Disk, DiskHolder, Items, PartialResponse } from '../api/shapes';
 import { renderResponse, dataWarnings } from '../parts/response';
-import { card, empty, meter, partitionLink, status } from '../parts/blocks';
+import { card, commandLine, empty, meter, partitionLink, status } from '../parts/blocks';
 import { whole } from '../parts/completeness';
 import { heading, Page } from '../parts/page';
 import { table } from '../parts/table';
 import { visible } from '../text/decode';
-import { bytes, largest } from '../text/format';
+import { bytes, count, largest } from '../text/format';
 
 @customElement('rl-disks')
 export class DisksPage extends Page {
@@ -51,12 +51,40 @@ function diskCard(disk: Disk) {
     );
     return card(
         `Broker ${disk.broker}`,
-        [usage(disk), partitions],
+        [usage(disk), holders(disk), partitions],
         disk.isFull ? status('bad', 'Full: writes rejected') : status('good', 'Space available'),
     );
 }
 
-function usage({ path, totalBytes, freeBytes, logBytes, reserveBytes, isFull }: Disk) {
+function holders(disk: Disk) {
+    if (!disk.holders?.length) return nothing;
+    const most = largest(disk.holders, (one) => one.bytes);
+    return table(
+        {
+            label: `Holders of broker ${disk.broker}`,
+            key: (one) => `${one.kind} ${one.topic}`,
+            columns: [
+                { title: 'Space held by', cell: (one) => advice(one, disk.isFull && one === disk.holders?.[0]), classes: 'fill' },
+                { title: 'Inodes', cell: (one) => count(one.files), classes: 'number' },
+                { title: 'Size', cell: (one) => meter(bytes(one.bytes), one.bytes, most), classes: 'number' },
+            ],
+        },
+        disk.holders,
+        whole,
+    );
+}
+
+function advice({ description, advice, command }: DiskHolder, isOpen: boolean) {
+    return html`
+        <details class="advice" ?open=${isOpen}>
+            <summary>${visible(description)}</summary>
+            <p class="quiet">${visible(advice)}</p>
+            ${command ? commandLine(command) : nothing}
+        </details>
+    `;
+}
+
+function usage({ path, totalBytes, freeBytes, totalInodes, freeInodes, logBytes, reserveBytes, isFull }: Disk) {
     if (totalBytes === null || freeBytes === null)
         return html`<p class="usage quiet">${bytes(logBytes)} of logs in memory. They are lost when the broker stops.</p>`;
     const others = Math.max(0, totalBytes - freeBytes - logBytes);
@@ -74,6 +102,7 @@ function usage({ path, totalBytes, freeBytes, logBytes, reserveBytes, isFull }: 
                 <span class="state accent"><span>Logs ${bytes(logBytes)}</span></span>
                 <span class="state quiet"><span>Other files ${bytes(others)}</span></span>
             </p>
+            ${totalInodes ? html`<p class="quiet">${count(freeInodes)} of ${count(totalInodes)} inodes are free.</p>` : nothing}
             <p class="quiet">Produce requests are rejected when free space is below ${bytes(reserveBytes)}.</p>
             <code class="quiet">${visible(path)}</code>
         </div>

@@ -52,8 +52,8 @@ export class EditConfigDialog extends FormDialog {
 
     protected override async submit(): Promise<void> {
         const [{ name }, value] = [this.config, this.value];
-        await post(this.path, { set: { [name]: value } });
-        this.receipt = `Set ${name} to ${value || 'an empty value'}.`;
+        const { warnings } = await post<{ warnings?: string[] }>(this.path, { set: { [name]: value } });
+        this.receipt = [`Set ${name} to ${value || 'an empty value'}.`, ...(warnings ?? [])].join(' ');
     }
 }
 
