@@ -8,8 +8,8 @@ using RaftLog.Server.Cluster.Network;
 namespace RaftLog.Server.Cluster;
 
 /// <summary>
-/// Reads high watermarks from partition leaders, with one RPC per remote broker. Intended for monitoring values such as
-/// consumer lag: partitions whose leader does not respond are omitted.
+/// Reads high watermarks from partition leaders, with one RPC per remote broker. Partitions whose leader does not
+/// respond are omitted.
 /// </summary>
 /// <remarks>
 /// Wire format (response rows are in request order):

@@ -3,6 +3,7 @@ using RaftLog.Coordination;
 using RaftLog.Primitives;
 using RaftLog.Replication.Time;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.CoordinatorRuntime;
 
@@ -11,6 +12,13 @@ internal sealed record CoordinatorServices
     public required IClusterMetadata Cluster { get; init; }
 
     public required IPartitionLookup Partitions { get; init; }
+
+    /// <summary>By default, reads only the partitions that this broker leads.</summary>
+    public HighWatermarkFetcher HighWatermarks
+    {
+        get => field ??= new(Cluster, Partitions, new NoPeerCalls());
+        init;
+    }
 
     public required IBlockingThreads Blocking { get; init; }
 

@@ -286,6 +286,16 @@ public sealed class GroupMachine
     }
 
     /// <summary>
+    /// Returns the partitions whose high watermarks must be passed to <see cref="RecordEnds"/> before a commit.
+    /// </summary>
+    public IReadOnlyList<TopicPartition> ListEndsNeeded(OffsetCommitRequest request) =>
+        _context.Fence.ListAdvanced(request);
+
+    /// <summary>Sets the high watermarks for a group's next commit. A missing one makes the client retry.</summary>
+    public void RecordEnds(string groupId, IReadOnlyDictionary<TopicPartition, long> ends) =>
+        _context.Fence.RecordEnds(groupId, ends);
+
+    /// <summary>
     /// Handles OffsetCommit. The topics must exist and have both name and id set, regardless of the request version.
     /// </summary>
     public GroupDecision DecideOffsetCommit(in GroupCaller caller, OffsetCommitRequest request, in DecisionTime now)

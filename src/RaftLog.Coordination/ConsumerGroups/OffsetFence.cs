@@ -1,24 +1,22 @@
+using System.Collections.ObjectModel;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// Rejects a position from before a branch in a commit without a generation (ADR 0044). Removed members, consumers with
-/// assigned partitions and admin clients all send such commits. Only a client that knows the new branch may advance an
-/// offset that has been moved there.
+/// Rejects a position from before a branch (ADR 0044). An offset that has been moved to a new branch advances only by a
+/// client that knows that branch, and only to a position that the partition has reached.
 /// </summary>
 /// <remarks>The fence is stored with the offset. The clients that have passed it are known for one term.</remarks>
 internal sealed class OffsetFence(GroupContext context)
 {
     private const int ReadersMax = 1000;
 
-    /// <summary>
-    /// By group with fenced offsets. A null client id stands for a consumer's transactional producer.
-    /// </summary>
-    private readonly Dictionary<string, HashSet<(string Host, string? ClientId)>> _readers = new(
-        StringComparer.Ordinal
-    );
+    private readonly Dictionary<string, FencedGroup> _groups = new(StringComparer.Ordinal);
 
     /// <summary>
     /// Fences a moved offset. A group that never had members is spared unless it has read lost records, because some
@@ -26,7 +24,8 @@ internal sealed class OffsetFence(GroupContext context)
     /// </summary>
     internal CommittedOffset Apply(string groupId, CommittedOffset stored, CommittedOffset moved)
     {
-        _readers.GetValueOrDefault(groupId)?.Clear();
+        if (_groups.ContainsKey(groupId))
+            _groups[groupId] = new();
         var hadMembers = context.TryFind(groupId, out var group) && group.ProtocolType.Length > 0;
         return moved with { IsFenced = stored.IsFenced || hadMembers || moved.Position < stored.Position };
     }
@@ -34,7 +33,7 @@ internal sealed class OffsetFence(GroupContext context)
     internal void Replay(OffsetRecord record)
     {
         if (record.Committed is { IsFenced: true })
-            _readers.TryAdd(record.GroupId, []);
+            _groups.TryAdd(record.GroupId, new());
     }
 
     /// <summary>
@@ -42,7 +41,7 @@ internal sealed class OffsetFence(GroupContext context)
     /// </summary>
     internal void RecordRead(in GroupCaller caller, string groupId, bool isConsumer = false)
     {
-        if (!_readers.TryGetValue(groupId, out var readers))
+        if (_groups.GetValueOrDefault(groupId)?.Readers is not { } readers)
             return;
         if (readers.Count >= ReadersMax)
             readers.Clear();
@@ -51,20 +50,80 @@ internal sealed class OffsetFence(GroupContext context)
             readers.Add((caller.ClientHost, null));
     }
 
-    /// <summary>Returns the highest position that a non-member may commit; null if there is no limit.</summary>
-    internal long? LimitOf(in GroupCaller caller, OffsetKey key, int leaderEpoch, bool isTransactional)
+    /// <summary>Returns the partitions whose fenced offsets a commit would advance.</summary>
+    internal IReadOnlyList<TopicPartition> ListAdvanced(OffsetCommitRequest request) =>
+        _groups.ContainsKey(request.GroupId)
+            ?
+            [
+                .. from topic in request.Topics
+                from row in topic.Partitions
+                where row.CommittedOffset > FindFenced(new(request.GroupId, topic.Name, row.PartitionIndex))?.Position
+                select new TopicPartition(topic.Name, row.PartitionIndex),
+            ]
+            : Array.Empty<TopicPartition>();
+
+    internal void RecordEnds(string groupId, IReadOnlyDictionary<TopicPartition, long> ends) =>
+        _groups.GetValueOrDefault(groupId)?.Ends = ends;
+
+    /// <summary>Returns the error for a commit, and whether the new offset is fenced.</summary>
+    internal (ErrorCode Error, bool IsFenced) Check(
+        in GroupCaller caller,
+        OffsetKey key,
+        OffsetCommitRequest.Partition commit,
+        bool isMember,
+        bool isTransactional
+    )
     {
-        if (
-            !_readers.TryGetValue(key.GroupId, out var readers)
-            || context.Offsets.Find(key.GroupId, key.Topic, key.Partition) is not { IsFenced: true } stored
-            || !context.Topics.TryGet(key.Topic, out var topic)
-            || topic.Id != stored.TopicId
-        )
-            return null;
+        if (!_groups.TryGetValue(key.GroupId, out var group) || FindFenced(key) is not { } stored)
+            return (ErrorCode.None, false);
         var knowsBranch =
-            readers.Contains((caller.ClientHost, isTransactional ? null : caller.ClientId))
-            || leaderEpoch >= topic.Partitions.ElementAtOrDefault(key.Partition)?.Survivor?.Epoch.Value
+            isMember
+            || group.Readers.Contains((caller.ClientHost, isTransactional ? null : caller.ClientId))
+            || commit.CommittedLeaderEpoch >= ElectedEpochOf(key)
             || context.Find<Group>(key.GroupId) is { MembersCount: > 0, IsRebalancing: false };
-        return knowsBranch ? null : stored.Position;
+
+        if (commit.CommittedOffset <= stored.Position)
+        {
+            // A removed member may have reset its position. Without a generation, its transaction would repeat output.
+            var mayRepeat = isTransactional && !isMember && (!knowsBranch || commit.CommittedOffset < stored.Position);
+
+            // A running client repeats its position by itself, while its application may still hold an old one.
+            if (!mayRepeat)
+                return (ErrorCode.None, isMember || isTransactional || !knowsBranch);
+        }
+        else if (knowsBranch)
+        {
+            if (!group.Ends.TryGetValue(new(key.Topic, key.Partition), out var end))
+                return (ErrorCode.CoordinatorLoadInProgress, true);
+            if (commit.CommittedOffset <= end)
+                return (ErrorCode.None, false);
+        }
+
+        // UNKNOWN_MEMBER_ID makes a producer abort its transaction, but would make a member rejoin at every commit.
+        context.Observer.CommitFenced(key.GroupId, new(key.Topic, key.Partition), caller.ClientId);
+        return (knowsBranch && !isTransactional ? ErrorCode.OffsetOutOfRange : ErrorCode.UnknownMemberId, true);
+    }
+
+    private CommittedOffset? FindFenced(OffsetKey key) =>
+        context.Offsets.Find(key.GroupId, key.Topic, key.Partition) is { IsFenced: true } stored
+        && context.Topics.TryGet(key.Topic, out var topic)
+        && topic.Id == stored.TopicId
+            ? stored
+            : null;
+
+    private int? ElectedEpochOf(OffsetKey key) =>
+        context.Topics.TryGet(key.Topic, out var topic)
+            ? topic.Partitions.ElementAtOrDefault(key.Partition)?.Survivor?.Epoch.Value
+            : null;
+
+    /// <summary>What the coordinator has learned since a group's offsets were last moved.</summary>
+    private sealed class FencedGroup
+    {
+        /// <summary>A null client id stands for a consumer's transactional producer.</summary>
+        internal HashSet<(string Host, string? ClientId)> Readers { get; } = [];
+
+        /// <summary>The high watermarks that were read for the latest commit.</summary>
+        internal IReadOnlyDictionary<TopicPartition, long> Ends { get; set; } =
+            ReadOnlyDictionary<TopicPartition, long>.Empty;
     }
 }

@@ -29,7 +29,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
             RestartSessionTimer(request, now);
         var expiresAtMs = request.RetentionTimeMs < 0 ? None : now.UnixMs + request.RetentionTimeMs;
         var response = new OffsetCommitResponse();
-        var committed = 0;
+        var (committed, isMember) = (0, request.GenerationIdOrMemberEpoch >= 0);
         foreach (var topic in request.Topics)
         {
             var rows = new OffsetCommitResponse.Topic { Name = topic.Name, TopicId = topic.TopicId };
@@ -37,11 +37,10 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
             {
                 var metadata = partition.CommittedMetadata ?? "";
                 var key = new OffsetKey(request.GroupId, topic.Name, partition.PartitionIndex);
-                var limit =
-                    request.GenerationIdOrMemberEpoch < 0
-                        ? context.Fence.LimitOf(caller, key, partition.CommittedLeaderEpoch, isTransactional)
-                        : null;
-                var outcome = error == ErrorCode.None ? CheckPartition(caller, key, partition, limit) : error;
+                var (outcome, isFenced) =
+                    error != ErrorCode.None ? (error, false)
+                    : metadata.Length > context.Settings.OffsetMetadataMax ? (ErrorCode.OffsetMetadataTooLarge, false)
+                    : context.Fence.Check(caller, key, partition, isMember, isTransactional);
                 rows.Partitions.Add(new() { PartitionIndex = key.Partition, ErrorCode = outcome });
                 if (outcome != ErrorCode.None)
                     continue;
@@ -54,7 +53,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
                     topic.TopicId
                 )
                 {
-                    IsFenced = limit is not null,
+                    IsFenced = isFenced,
                 };
                 context.Decision.Append(context.Branches.RecordOf(key, offset));
                 committed++;
@@ -332,21 +331,6 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
 
         // A non-member may commit to a group that does not exist, which creates the group.
         return request.GenerationIdOrMemberEpoch < 0 ? ErrorCode.None : ErrorCode.GroupIdNotFound;
-    }
-
-    private ErrorCode CheckPartition(
-        in GroupCaller caller,
-        OffsetKey key,
-        OffsetCommitRequest.Partition partition,
-        long? limit
-    )
-    {
-        if (partition.CommittedMetadata?.Length > context.Settings.OffsetMetadataMax)
-            return ErrorCode.OffsetMetadataTooLarge;
-        if (limit is null || partition.CommittedOffset <= limit)
-            return ErrorCode.None;
-        context.Observer.CommitFenced(key.GroupId, new(key.Topic, key.Partition), caller.ClientId);
-        return ErrorCode.UnknownMemberId;
     }
 
     /// <summary>In a classic group, an offset commit counts as a heartbeat.</summary>

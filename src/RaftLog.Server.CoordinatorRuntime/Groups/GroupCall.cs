@@ -1,11 +1,15 @@
 using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
 
 /// <summary>A request to a group coordinator, with its response callback.</summary>
 internal abstract class GroupCall : ShardCall
 {
+    /// <summary>The offsets that the request commits; null for other requests.</summary>
+    internal virtual OffsetCommitRequest? Offsets => null;
+
     /// <summary>Passes the request to the state machine. Runs in the shard's drain loop.</summary>
     internal abstract GroupDecision Decide(GroupMachine machine, in DecisionTime now);
 

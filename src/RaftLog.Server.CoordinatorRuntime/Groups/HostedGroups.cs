@@ -26,6 +26,8 @@ internal sealed class HostedGroups(
     /// <summary>The entry point for transactional offset commits and markers.</summary>
     internal OffsetTransactions Transactions => field ??= new OffsetTransactions(shard, this);
 
+    private FencedCommits Fenced => field ??= new(shard, this, _machine, services);
+
     internal override int Count => _machine.GroupsCount;
 
     internal override string Contents =>
@@ -85,12 +87,22 @@ internal sealed class HostedGroups(
         foreach (var handle in _machine.DrainPendingRequests())
             ((ShardCall)handle).Fail(error);
         Transactions.End(error);
+        Fenced.FailAll(error);
     }
 
     internal void Serve(GroupCall call, in DecisionTime now)
     {
         MoveOffsets(now);
-        Apply(call.Decide(_machine, now), now);
+        if (call.Offsets is null || !Fenced.TryHold(call, call.Offsets))
+            Apply(call.Decide(_machine, now), now);
+    }
+
+    /// <summary>Starts the verification of a transaction's offset commit.</summary>
+    internal void Admit(TransactionalCommit commit, in DecisionTime now)
+    {
+        MoveOffsets(now);
+        if (!Fenced.TryHold(commit, commit.Offsets))
+            Transactions.Commit(commit);
     }
 
     /// <summary>Serves an offset commit whose transaction has been verified.</summary>

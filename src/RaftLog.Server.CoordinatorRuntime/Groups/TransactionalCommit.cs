@@ -2,6 +2,7 @@ using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Writing;
 
 namespace RaftLog.Server.CoordinatorRuntime.Groups;
@@ -16,6 +17,8 @@ internal abstract class TransactionalCommit(string transactionalId, long produce
     public long ProducerId => producerId;
 
     public short ProducerEpoch => producerEpoch;
+
+    internal abstract OffsetCommitRequest Offsets { get; }
 
     public void Rejected(ProduceStatus status)
     {
@@ -35,5 +38,5 @@ internal abstract class TransactionalCommit(string transactionalId, long produce
     internal abstract GroupDecision Decide(GroupMachine machine, in DecisionTime now);
 
     internal sealed override void Serve(HostedMachine machine, in DecisionTime now) =>
-        ((HostedGroups)machine).Transactions.Commit(this);
+        ((HostedGroups)machine).Admit(this, now);
 }

@@ -80,10 +80,12 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     {
         var groupLogger = loggers.CreateLogger("RaftLog.Server.Groups"); // scripts and log filters depend on this name
         _groupDeadlines = new DeadlineWheel(node.Calendar);
+        var highWatermarks = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);
         var coordinators = new CoordinatorServices
         {
             Cluster = member.Metadata,
             Partitions = node.Partitions,
+            HighWatermarks = highWatermarks,
             Blocking = node.Blocking,
             Payloads = node.Payloads,
             Deadlines = _groupDeadlines,
@@ -109,7 +111,6 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var shares = new ShareStateService(coordinators, _groups, node.Host.SuspectLocks, node.PeerCalls, node.Time);
         shares.Register(node.Calls);
         metrics.Shares.ReadFrom(() => ShareSamples.Of(node.Partitions, node.Calendar.GetUtcNow()));
-        var highWatermarks = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);
         node.Calls.Register(PeerCallKind.ReadPartitionEnds, highWatermarks.HandleAsync);
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, highWatermarks));
         var handlers = Tuning.Handlers(

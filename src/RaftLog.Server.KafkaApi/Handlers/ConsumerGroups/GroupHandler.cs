@@ -1,6 +1,7 @@
 using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
 using RaftLog.Server.CoordinatorRuntime;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.KafkaApi.Requests;
@@ -86,6 +87,8 @@ internal abstract class GroupHandler<TRequest, TResponse>(GroupCoordinator coord
     ) : GroupCall, IPendingWork
     {
         internal override bool AppendsNothing => appendsNothing;
+
+        internal override OffsetCommitRequest? Offsets => groupRequest as OffsetCommitRequest;
 
         internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
             decide(machine, GroupCallers.Caller(this, context), groupRequest, now);

@@ -111,6 +111,8 @@ internal sealed class TxnOffsetCommitHandler(
         FilteredOffsetCommit commit
     ) : TransactionalCommit(request.TransactionalId, request.ProducerId, request.ProducerEpoch), IPendingWork
     {
+        internal override OffsetCommitRequest Offsets => commit.Accepted;
+
         public void Abandon()
         {
             // The offsets commit or abort with their transaction, whether or not the producer gets this response.
@@ -128,7 +130,7 @@ internal sealed class TxnOffsetCommitHandler(
             );
 
         internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
-            machine.DecideTransactionalCommit(GroupCallers.Caller(this, context), commit.Accepted, now);
+            machine.DecideTransactionalCommit(GroupCallers.Caller(this, context), Offsets, now);
 
         internal override void Respond(object response) =>
             handler.Respond(context, ResponseOf(commit.Merge((OffsetCommitResponse)response)));

@@ -48,6 +48,9 @@ internal sealed class GroupHarness : IGroupObserver
         Machine.BeginLeading(Now);
     }
 
+    /// <summary>The end of every partition; null while its leader does not respond.</summary>
+    internal long? HighWatermark { get; set; } = long.MaxValue;
+
     internal CoordinatorSettings Settings { get; }
 
     internal GroupMachine Machine { get; private set; }
@@ -297,6 +300,8 @@ internal sealed class GroupHarness : IGroupObserver
                 },
             ],
         };
+        var needed = Machine.ListEndsNeeded(request).Where(_ => HighWatermark is not null);
+        Machine.RecordEnds(group, needed.ToDictionary(static each => each, _ => HighWatermark.GetValueOrDefault()));
         var response = Ask(
                 caller =>
                     producerId is null

@@ -50,6 +50,40 @@ public sealed class OffsetBranchTests
         Assert.Equal(ErrorCode.None, _bench.Commit(25, producerId: producerId));
     }
 
+    [Theory]
+    [InlineData(null, ErrorCode.OffsetOutOfRange)]
+    [InlineData(7L, ErrorCode.UnknownMemberId)]
+    public void A_member_that_has_rejoined_cannot_commit_beyond_the_partition(long? producerId, ErrorCode expected)
+    {
+        _bench.JoinConsumer("a");
+        _bench.Commit(20, "a", generation: 1, version: 9);
+        Learn(Elected);
+        var epoch = _bench.JoinConsumer("b").MemberEpoch;
+        Assert.Equal(ErrorCode.None, _bench.Commit(10, "b", epoch, version: 9));
+
+        _bench.HighWatermark = null;
+        Assert.Equal(ErrorCode.CoordinatorLoadInProgress, _bench.Commit(12, "b", epoch, version: 9));
+        _bench.HighWatermark = 12;
+        Assert.Equal(expected, _bench.Commit(20, "b", epoch, version: 9, producerId: producerId));
+        Assert.Equal(ErrorCode.None, _bench.Commit(12, "b", epoch, version: 9));
+        Assert.Equal(ErrorCode.None, _bench.Commit(20, "b", epoch, version: 9));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_transaction_without_a_generation_cannot_rewind_a_moved_offset(bool hasRejoined)
+    {
+        _bench.JoinConsumer("a");
+        _bench.Commit(20, "a", generation: 1, version: 9);
+        Learn(Elected);
+        if (hasRejoined)
+            _bench.FetchOne();
+
+        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(4, producerId: 7));
+        Assert.Equal(hasRejoined ? ErrorCode.None : ErrorCode.UnknownMemberId, _bench.Commit(10, producerId: 7));
+    }
+
     [Fact]
     public void A_member_that_begins_to_rejoin_does_not_lift_the_fence()
     {

@@ -190,6 +190,13 @@ public sealed class OffsetTransactionsTests : IDisposable
     {
         internal ErrorCode? Error { get; private set; }
 
+        internal override OffsetCommitRequest Offsets =>
+            new()
+            {
+                GroupId = "g",
+                Topics = [new() { Name = "t", Partitions = [new() { CommittedOffset = position }] }],
+            };
+
         internal override Task<ErrorCode> VerifyAsync(TopicPartition partition)
         {
             var question = new TaskCompletionSource<ErrorCode>();
@@ -198,15 +205,7 @@ public sealed class OffsetTransactionsTests : IDisposable
         }
 
         internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
-            machine.DecideTransactionalCommit(
-                new GroupCaller(this, 3, "", ""),
-                new OffsetCommitRequest
-                {
-                    GroupId = "g",
-                    Topics = [new() { Name = "t", Partitions = [new() { CommittedOffset = position }] }],
-                },
-                now
-            );
+            machine.DecideTransactionalCommit(new GroupCaller(this, 3, "", ""), Offsets, now);
 
         internal override void Respond(object response) =>
             Error ??= ((OffsetCommitResponse)response).Topics[0].Partitions[0].ErrorCode;
