@@ -259,7 +259,11 @@ public sealed class TransactionMachine
             _ when stored is null => TransactionStep.Reject(ErrorCode.InvalidProducerIdMapping),
             JoinTransaction join => TransactionRules.Join(stored, join, Metadata, nowMs),
             EndTransaction { IsProtocolV2: true } end => TransactionRules.EndByProtocolV2(stored, end, nowMs),
-            EndTransaction end => TransactionRules.EndByProtocolV1(stored, end),
+            EndTransaction end => TransactionRules.EndByProtocolV1(
+                stored,
+                end,
+                _entries[end.TransactionalId].HasBegunNext
+            ),
             _ => throw new InvariantBrokenException($"No rule for {request}."),
         };
 
@@ -312,11 +316,19 @@ public sealed class TransactionMachine
     {
         private List<(IRequestHandle Ticket, TransactionRequest Request)>? _waiting;
 
-        internal StoredTransaction Stored { get; set; } = stored;
+        internal StoredTransaction Stored
+        {
+            get;
+            set => (field, HasBegunNext) = (value, HasBegunNext && value.IsCommitted);
+        } = stored;
+
+        /// <summary>True if the producer has tried to begin a transaction since its last commit, in vain.</summary>
+        internal bool HasBegunNext { get; private set; }
 
         /// <returns>True if this is the first waiting request.</returns>
         internal bool EnqueuePending(IRequestHandle handle, TransactionRequest request)
         {
+            HasBegunNext |= request is JoinTransaction && Stored.IsCommitted;
             (_waiting ??= []).Add((handle, request));
             return _waiting.Count == 1;
         }

@@ -96,14 +96,15 @@ internal static class TransactionRules
 
     /// <summary>
     /// Protocol v1 keeps the epoch, so an EndTxn in any state other than Ongoing is either a retry or invalid (KP-47).
+    /// The exception is the abort of a next transaction that could not begin, because the commit's markers were late.
     /// </summary>
-    internal static TransactionStep EndByProtocolV1(StoredTransaction stored, EndTransaction request)
+    internal static TransactionStep EndByProtocolV1(StoredTransaction stored, EndTransaction request, bool hasBegunNext)
     {
         if (!stored.IsOwnedBy(request.Producer))
             return RejectNonOwner(stored, request.Producer);
         if (stored.Status == TransactionStatus.Ongoing)
             return Prepare(stored, request);
-        return (request.Commits ? stored.IsCommitted : stored.IsAborted)
+        return (request.Commits ? stored.IsCommitted : stored.IsAborted || hasBegunNext)
             ? Unchanged(stored)
             : Reject(ErrorCode.InvalidTxnState);
     }

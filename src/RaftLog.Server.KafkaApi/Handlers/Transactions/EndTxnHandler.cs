@@ -14,7 +14,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 /// Responds once the commit or abort decision is committed; markers are written afterwards (KP-45). v2 adds
 /// PRODUCER_FENCED; v3 is flexible; v4 adds TRANSACTION_ABORTABLE; v5 adds transaction protocol v2 (KIP-890).
 /// Divergences from Kafka: a retry succeeds while markers are still being written. In v5, RaftLog's client gets
-/// TRANSACTION_ABORTABLE for the commit of a timed-out transaction, so that its producer can continue.
+/// TRANSACTION_ABORTABLE for the commit of a timed-out transaction, so that its producer can continue. Before v5, so
+/// can a producer that aborts a transaction which has only waited for the markers of its previous commit.
 /// </remarks>
 internal sealed class EndTxnHandler(
     IAuthorizer authorizer,

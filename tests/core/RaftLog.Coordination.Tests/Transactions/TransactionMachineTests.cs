@@ -141,6 +141,26 @@ public sealed class TransactionMachineTests
             );
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_producer_can_abort_a_transaction_that_has_only_waited_for_markers(bool areWritten)
+    {
+        var producer = _bench.End(_bench.Begin(), commits: true, isV2: false).Given;
+        _bench.Join(producer);
+        _bench.Pass(TransactionMachine.WaitMsMax);
+        if (areWritten)
+            _bench.WriteMarkers();
+
+        Assert.Equal(ErrorCode.None, _bench.End(producer, commits: false, isV2: false).Error);
+
+        Assert.True(_bench.Stored.IsCommitted);
+        if (!areWritten)
+            _bench.WriteMarkers();
+        _bench.End(_bench.Join(producer).Given, commits: true, isV2: false);
+        Assert.Equal(ErrorCode.InvalidTxnState, _bench.End(producer, commits: false, isV2: false).Error);
+    }
+
     [Fact]
     public void The_next_transaction_waits_a_bounded_time_for_markers_and_verification_does_not_wait()
     {
