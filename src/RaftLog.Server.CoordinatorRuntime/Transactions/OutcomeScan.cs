@@ -7,8 +7,11 @@ using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.CoordinatorRuntime.Transactions;
 
-/// <summary>Runs an <see cref="OutcomeSearch"/> over the committed records of a coordinator's partition.</summary>
-internal sealed class OutcomeScan(OutcomeSearch search) : ILogScanTarget
+/// <summary>
+/// Runs an <see cref="OutcomeSearch"/> over the committed records of a coordinator's partition, and replays them into a
+/// state machine, if one is given.
+/// </summary>
+internal sealed class OutcomeScan(OutcomeSearch search, TransactionMachine? machine) : ILogScanTarget
 {
     private readonly TaskCompletionSource<IReadOnlyList<MissingMarker>?> _result = new(
         TaskCreationOptions.RunContinuationsAsynchronously
@@ -21,15 +24,16 @@ internal sealed class OutcomeScan(OutcomeSearch search) : ILogScanTarget
     internal static async Task<IReadOnlyList<MissingMarker>?> RunAsync(
         Partition partition,
         IBlockingThreads threads,
-        IReadOnlyList<SurvivingLog> logs
+        IReadOnlyList<SurvivingLog> logs,
+        TransactionMachine? machine
     )
     {
         var status = partition.Status;
         if (!status.CanServe)
             return null;
-        if (logs.Count == 0 || status.HighWatermark <= status.LogStartOffset)
+        if ((logs.Count == 0 && machine is null) || status.HighWatermark <= status.LogStartOffset)
             return [];
-        var scan = new OutcomeScan(new(logs, status.LeaderEpoch));
+        var scan = new OutcomeScan(new(logs, status.LeaderEpoch), machine);
         return new LogScan(partition, threads, scan, status).TryStart() ? await scan._result.Task : null;
     }
 
@@ -38,6 +42,7 @@ internal sealed class OutcomeScan(OutcomeSearch search) : ILogScanTarget
         if (TransactionRecordCodec.Read(record.Key, record.Value) is not { } read)
             return false;
         search.Add(read, followsGap: record.Offset != _next);
+        machine?.Replay(read);
         _next = record.Offset + 1;
         return true;
     }

@@ -27,6 +27,7 @@ internal sealed class TransactionCoordinator(
     )
 {
     private readonly IBlockingThreads _blocking = services.Blocking;
+    private readonly IClusterMetadata _cluster = services.Cluster;
 
     /// <summary>
     /// Handles a request, and completes when the decision is committed. Returns NOT_COORDINATOR if this broker does not
@@ -82,11 +83,12 @@ internal sealed class TransactionCoordinator(
 
     /// <summary>
     /// A shard with too few in-sync replicas, as after its own election, can neither abort nor commit. Its log still
-    /// has its decisions, and it disowns no producer.
+    /// has its decisions and its producers.
     /// </summary>
     private async Task<ReconciliationResponse?> ReconcileAsync(CoordinatorShard shard, ReconciliationRequest request)
     {
         var (partition, known) = (shard.Partition, (IReadOnlyList<long>?)null);
+        TransactionMachine? replayed = null;
         if (!request.IsReadOnly && !partition.LacksInSyncReplicas)
         {
             var call = new Call<IReadOnlyList<long>?>(
@@ -98,12 +100,16 @@ internal sealed class TransactionCoordinator(
         }
         else if (await partition.ConfirmReadAsync() is not null)
         {
-            known = request.ProducerIds;
+            (known, replayed) = ([], request.ProducerIds.Count > 0 ? new() : null);
         }
 
-        return known is not null && await OutcomeScan.RunAsync(partition, _blocking, request.Logs) is { } found
-            ? new(partition.Id.TopicId, partition.Id.Partition, found, known)
-            : null;
+        if (known is null || await OutcomeScan.RunAsync(partition, _blocking, request.Logs, replayed) is not { } found)
+            return null;
+        var id = partition.Id;
+        replayed?.Branch = _cluster
+            .Image.TopicsById.GetValueOrDefault(id.TopicId)
+            ?.Branches.GetValueOrDefault(id.Partition);
+        return new(id.TopicId, id.Partition, found, replayed?.SelectKnown(request.ProducerIds) ?? known);
     }
 
     private Task<T[]> QueryAllShardsAsync<T>(Func<Call<T>> newCall) =>
