@@ -65,7 +65,7 @@ internal sealed class PartitionElectLeader : Verb
         var wasNeeded = true;
         if (isUnclean)
             run.Terminal.WriteLines(
-                "Warning: consumers that are not group members must be stopped first, or they can skip new records."
+                "Warning: consumers that are not group members, or that commit positions which they keep across a rebalance, must be stopped first, or they can skip new records."
             );
         var change = new PlannedChange(
             isUnclean
@@ -114,7 +114,11 @@ internal sealed class PartitionElectLeader : Verb
         rewinds.MayLackGroups |=
             second.Exists(static each => each.Partition.Topic == TopicNames.ConsumerOffsets)
             || first.Exists(static each => !TopicNames.IsInternal(each.Partition.Topic));
-        await rewinds.ReportAsync(row, "election");
+        var moved = await rewinds.ReportAsync(row, "election");
+
+        // The command will fail, and so print no result.
+        if (moved.Count > 0 && results.Exists(IsFailed))
+            run.Terminal.WriteLines(Table.Format(GroupRewinds.RowsOf(moved), isWide: true));
         return results;
 
         async Task<List<ElectionOutcome>> ElectAsync(ElectionOptions step)
@@ -140,9 +144,11 @@ internal sealed class PartitionElectLeader : Verb
             );
     }
 
+    private static bool IsFailed(ElectionOutcome result) => result.Problem is { Code: not ErrorCode.ElectionNotNeeded };
+
     private static void ThrowIfFailed(Invocation run, List<ElectionOutcome> results)
     {
-        var failed = results.FindAll(static result => result.Problem is { Code: not ErrorCode.ElectionNotNeeded });
+        var failed = results.FindAll(IsFailed);
         if (failed is not [(var first, { } problem, _), ..])
             return;
         if (results.Count > 1 && run.Output.IsHumanReadable)

@@ -39,20 +39,7 @@ internal sealed class GroupRewinds
     {
         if (rewinds.Count == 0)
             return;
-        row.Add(
-            "rewinds",
-            Cell.Table(
-                rewinds.Select(static each => new Row
-                {
-                    { "group", each.Group },
-                    { "topic", each.Topic },
-                    { "partition", each.Partition },
-                    { "from", each.From.Value },
-                    { "to", each.To.Value },
-                    { "reason", each.Reason },
-                })
-            )
-        );
+        row.Add("rewinds", Cell.Table(RowsOf(rewinds)));
         foreach (var moves in rewinds.GroupBy(static each => each.To.Value > each.From.Value))
         {
             var groups = DisplayFormat.Count(moves.DistinctBy(static each => each.Group).Count(), "group");
@@ -64,8 +51,21 @@ internal sealed class GroupRewinds
         }
     }
 
-    /// <summary>Compares the offsets after the operation.</summary>
-    internal async Task ReportAsync(Row row, string operation)
+    internal static List<Row> RowsOf(IEnumerable<RestoreRewind> rewinds) =>
+        [
+            .. rewinds.Select(static each => new Row
+            {
+                { "group", each.Group },
+                { "topic", each.Topic },
+                { "partition", each.Partition },
+                { "from", each.From.Value },
+                { "to", each.To.Value },
+                { "reason", each.Reason },
+            }),
+        ];
+
+    /// <summary>Compares the offsets after the operation, and returns the rewinds.</summary>
+    internal async Task<List<RestoreRewind>> ReportAsync(Row row, string operation)
     {
         var after = _before is null
             ? null
@@ -88,7 +88,9 @@ internal sealed class GroupRewinds
                 current.Offset,
                 Reason
             );
-        Describe(_run, row, [.. rewinds], operation);
+        var all = rewinds.ToList();
+        Describe(_run, row, all, operation);
+        return all;
     }
 
     private static async Task<bool> HasOfflineCoordinatorAsync(Invocation run, AdminClient admin) =>

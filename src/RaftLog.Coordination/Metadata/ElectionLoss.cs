@@ -35,19 +35,22 @@ public sealed record ElectionLoss(ReplicaLog Log)
     private IEnumerable<UnmarkedTransaction> Unknown =>
         Tail?.Open.ExceptBy(Markers.Select(static each => each.FirstOffset), static each => each.FirstOffset) ?? [];
 
-    private string UnavailableNames =>
-        List(UnavailableCoordinators.Select(static each => $"{TopicNames.TransactionState}-{each}"));
-
     /// <summary>Returns a sentence that names the committed transactions; null if there are none.</summary>
     public static string? DescribeCommits(IEnumerable<MissingMarker> markers) =>
         IdsOf(markers, ControlRecordType.Commit) is [_, ..] ids
             ? $"These transactional ids have committed transactions that may lack records: {ids}."
             : null;
 
+    /// <summary>Returns a sentence that names the coordinators; null if there are none.</summary>
+    public static string? DescribeUnavailable(IReadOnlyList<int> coordinators) =>
+        coordinators.Count > 0
+            ? $"The transactions of these unavailable coordinators cannot be listed: {NamesOf(coordinators)}."
+            : null;
+
     /// <summary>Returns an objection if an unavailable coordinator may have committed an open transaction.</summary>
     public string? FindMissingOutcome() =>
         UnavailableCoordinators.Count > 0 && Unknown.FirstOrDefault() is { } open
-            ? $"The transaction at offset {open.FirstOffset} may be committed, but these coordinators are unavailable: {UnavailableNames}. Elect them too, with --all. To abort the transaction instead, add --force."
+            ? $"The transaction at offset {open.FirstOffset} may be committed, but these coordinators are unavailable: {NamesOf(UnavailableCoordinators)}. Elect them too, with --all. To abort the transaction instead, add --force."
             : null;
 
     /// <summary>Returns the consequences for clients and transactions, as sentences; empty if there are none.</summary>
@@ -67,6 +70,7 @@ public sealed record ElectionLoss(ReplicaLog Log)
                     Tail is null
                         ? "A transaction that began among those records hangs: find it with 'raftlog txn list --topic TOPIC'."
                         : "A transaction whose outcome is among them is aborted where it is still open.",
+                    "The commits among them cannot be listed, so any partition that has lost records may lack committed output.",
                 ],
                 TopicNames.Schemas =>
                 [
@@ -75,6 +79,9 @@ public sealed record ElectionLoss(ReplicaLog Log)
                 _ => DescribeTransactions(),
             }
         );
+
+    private static string NamesOf(IEnumerable<int> coordinators) =>
+        List(coordinators.Select(static each => $"{TopicNames.TransactionState}-{each}"));
 
     private static string IdsOf(IEnumerable<MissingMarker> markers, ControlRecordType type) =>
         List(
@@ -104,7 +111,7 @@ public sealed record ElectionLoss(ReplicaLog Log)
             is [_, ..] unknown
         )
             yield return $"These transactions are aborted here because no coordinator knows them, and may be committed elsewhere: {unknown}.";
-        if (UnavailableCoordinators.Count > 0)
-            yield return $"The transactions of these unavailable coordinators cannot be listed: {UnavailableNames}.";
+        if (DescribeUnavailable(UnavailableCoordinators) is { } unavailable)
+            yield return unavailable;
     }
 }
