@@ -262,7 +262,7 @@ internal sealed class MirrorPromote : Verb
         if (report.Aborted.Count > 0)
             lines.AddRange([
                 "",
-                "These open transactions were aborted, although the source may have committed them:",
+                "These open transactions were aborted, although the source may have committed them. Save its records from FIRST-OFFSET, not from END:",
                 .. Table.Format(report.Aborted, isWide: true),
             ]);
 
