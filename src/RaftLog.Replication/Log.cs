@@ -266,6 +266,13 @@ internal static partial class Log
     internal static partial void HistorySetAside(ILogger logger, TopicPartition partition);
 
     [LoggerMessage(
+        2034,
+        LogLevel.Warning,
+        "The log in {Folder} was moved to the folder 'quarantine': a restore has replaced its topic, and could not upload this partition first. Look there for missing records. When you no longer need them, delete only this partition's folder there"
+    )]
+    internal static partial void ReplacedLogKept(ILogger logger, string folder);
+
+    [LoggerMessage(
         2100,
         LogLevel.Information,
         "Compacted {Partition} up to offset {End} on this broker: removed {Records} records and {Bytes} bytes in {DurationMs} ms"

@@ -401,8 +401,10 @@ public sealed class ReplicationHost : IDisposable
     }
 
     /// <inheritdoc cref="Deletions.Delete"/>
-    public void DeletePartitions(IEnumerable<(RaftGroupId Id, TopicPartition Name)> partitions) =>
-        _deletions.Delete(partitions);
+    public void DeletePartitions(
+        IEnumerable<(RaftGroupId Id, TopicPartition Name)> partitions,
+        Predicate<RaftGroupId>? isKept = null
+    ) => _deletions.Delete(partitions, isKept);
 
     /// <summary>Deletes one partition, if it is open.</summary>
     public void DeletePartition(RaftGroupId id)

@@ -148,6 +148,7 @@ internal static class MetadataReplay
                 Id = record.TopicId,
                 Name = record.Name,
                 AwaitedBrokers = [.. image.Brokers.Keys],
+                KeptPartitions = record.KeptPartitions,
             }
         );
     }

@@ -77,4 +77,10 @@ public sealed record DeletedTopicImage
 
     /// <summary>The ids of the registered brokers that have not confirmed the deletion yet.</summary>
     public required ImmutableSortedSet<int> AwaitedBrokers { get; init; }
+
+    /// <summary>
+    /// The partitions whose logs are quarantined instead of deleted, because a restore has replaced the topic without
+    /// having uploaded them.
+    /// </summary>
+    public ImmutableArray<int> KeptPartitions { get; init; } = [];
 }

@@ -49,12 +49,14 @@ internal sealed class Deletions(ReplicaRegistry registry, ReplicaStorage storage
     /// Deletes partitions, whether open or left by an earlier run. They are unregistered on return, and their
     /// directories move to the trash soon after. Partitions that are unknown or already being deleted are skipped.
     /// </summary>
-    internal void Delete(IEnumerable<(RaftGroupId Id, TopicPartition Name)> partitions)
+    /// <param name="partitions">The partitions.</param>
+    /// <param name="isKept">Selects the partitions whose logs move to the quarantine instead.</param>
+    internal void Delete(IEnumerable<(RaftGroupId Id, TopicPartition Name)> partitions, Predicate<RaftGroupId>? isKept)
     {
         foreach (var (id, name) in partitions)
         {
-            Add(id.ForWitness, ReplicaFolders.OfWitness(name, id), registry.DetachWitness(id));
-            Add(id, ReplicaFolders.Of(name, id), registry.Detach(id)?.Replica);
+            Add(id.ForWitness, ReplicaFolders.OfWitness(name, id), registry.DetachWitness(id), isKept: false);
+            Add(id, ReplicaFolders.Of(name, id), registry.Detach(id)?.Replica, isKept?.Invoke(id) == true);
         }
 
         ScheduleBatch();
@@ -87,11 +89,11 @@ internal sealed class Deletions(ReplicaRegistry registry, ReplicaStorage storage
             Log.DeletionFailed(logger, failures.Count, first.Path, first);
     }
 
-    private void Add(RaftGroupId key, string folder, RaftReplica? open)
+    private void Add(RaftGroupId key, string folder, RaftReplica? open, bool isKept)
     {
         if (open is null && !storage.Journal.TryGet(key, out _))
             return;
-        var replica = new PendingReplicaDeletion(key, folder, open);
+        var replica = new PendingReplicaDeletion(key, folder, open, isKept);
         lock (_pendingGate)
         {
             if (!_pendingIds.Add(replica.Id))
@@ -196,6 +198,8 @@ internal sealed class Deletions(ReplicaRegistry registry, ReplicaStorage storage
             {
                 replica.CloseFiles();
                 storage.ForgetCheckpoint(replica.Id);
+                if (replica.IsKept && storage.Directory.Quarantine(replica.Directory))
+                    Log.ReplacedLogKept(logger, replica.Directory);
             }));
 
         // Move the directories together to share fsyncs. If that fails, move them one by one to isolate the failure.

@@ -10,7 +10,7 @@ namespace RaftLog.Replication.Hosting;
     "CA1001",
     Justification = "CloseFiles disposes the event, and runs for every deleted replica."
 )]
-internal sealed class PendingReplicaDeletion(RaftGroupId id, string directory, RaftReplica? replica)
+internal sealed class PendingReplicaDeletion(RaftGroupId id, string directory, RaftReplica? replica, bool isKept)
 {
     private readonly ManualResetEventSlim _stopped = new(replica is null);
     private bool _isClosed;
@@ -18,6 +18,9 @@ internal sealed class PendingReplicaDeletion(RaftGroupId id, string directory, R
     internal RaftGroupId Id => id;
 
     internal string Directory => directory;
+
+    /// <summary>True if the log moves to the quarantine instead of the trash.</summary>
+    internal bool IsKept => isKept;
 
     /// <summary>True once a deletion failure has been logged.</summary>
     internal bool IsReported { get; set; }
@@ -31,7 +34,10 @@ internal sealed class PendingReplicaDeletion(RaftGroupId id, string directory, R
         if (_isClosed)
             return;
         _stopped.Wait();
-        replica?.Store.Discard();
+        if (isKept)
+            replica?.Store.Close();
+        else
+            replica?.Store.Discard();
         _stopped.Dispose();
         _isClosed = true;
     }

@@ -25,6 +25,10 @@ internal sealed class ProgressCollector(
         return [.. responses.OfType<BrokerProgress>()];
     }
 
+    /// <summary>Returns the progress of every partition whose leader responds.</summary>
+    internal async Task<IEnumerable<LeaderProgress>> ReadLeadersAsync() =>
+        (await AskAsync(CancellationToken.None)).SelectMany(static broker => broker.Leaders);
+
     /// <summary>A partition whose leader does not respond keeps its <paramref name="previous"/> state.</summary>
     internal async Task<BackupProgress> CollectAsync(BackupProgress? previous, CancellationToken cancellationToken)
     {

@@ -72,16 +72,11 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             );
 
         var start = new RestoreStart(backup, cluster, time);
-        var choice = new RestorePointChoice(backup.Storage, order.From, metadata)
-        {
-            BeforeMs = order.BeforeMs,
-            MayVerify = start.MayVerify,
-        };
-        var points = await Concurrently.SelectAsync(
-            BackupSurvey.PointsOf(metadata, cluster.Configs, [topic]),
-            choice.ChooseAsync
-        );
+        var points = await ChoosePointsAsync(order, metadata, topic, start);
         var isReplaced = existing?.Id == topic.Id;
+        var replacement = existing is null ? null : new TopicReplacement(backup, cluster, existing);
+        if (isOwn && isReplaced && replacement is not null)
+            await replacement.RejectIfInPreviousFolderAsync(points);
         if (isLive && order.BeforeMs is null)
             points = await WithLiveProblemsAsync(points, uploads, isReplaced);
         else if (isLive && isReplaced && !points[0].IsUploaded)
@@ -90,14 +85,15 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         var survey = Survey(order, metadata, points);
         var restored = NewTopicOf(order, points[0]);
         var branches = Array.ConvertAll(points, point => point.BranchAs(restored.Id, SharesBranches(order.From)));
-        var ofReplacement = existing is null ? [] : await WarnOfReplacementAsync(existing, points, branches);
+        var ofReplacement = replacement is null ? [] : await replacement.WarnAsync(points, branches);
+        var kept = replacement is null ? [] : await replacement.ListNotUploadedAsync(uploads);
         var report = await start.RunAsync(
             survey,
             new() { [topic.Id] = restored },
             new([.. branches.Select((branch, index) => (new RaftGroupId(restored.Id, index), branch))]),
             new Acceptance(order.Accepted),
             order.IsDryRun,
-            (machine, restore) => RestoreDecisions.RestoreTopics(machine, cluster.Configs, restore, existing?.Id)
+            (machine, restore) => RestoreDecisions.RestoreTopics(machine, cluster.Configs, restore, existing?.Id, kept)
         );
         return report with
         {
@@ -123,6 +119,21 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                 PartitionBackup.ReadAsync(backup.Storage, plan.BackupId, item.Group, item.Manifest)
             )
         );
+    }
+
+    private Task<RestorePoint[]> ChoosePointsAsync(
+        TopicRestoreOrder order,
+        BackedUpMetadata metadata,
+        TopicImage topic,
+        RestoreStart start
+    )
+    {
+        var choice = new RestorePointChoice(backup.Storage, order.From, metadata)
+        {
+            BeforeMs = order.BeforeMs,
+            MayVerify = start.MayVerify,
+        };
+        return Concurrently.SelectAsync(BackupSurvey.PointsOf(metadata, cluster.Configs, [topic]), choice.ChooseAsync);
     }
 
     private static List<string> ShareGroupsOf(IEnumerable<PartitionBackup?> partitions) =>
@@ -160,50 +171,6 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
     private bool SharesBranches(string backupId) =>
         cluster.Image.Backup is { } own
         && (backupId == own.Id || (backupId == own.RestoredFrom && own.PreviousId is null));
-
-    /// <summary>Reports the records that a replacement drops, and so the offsets to which groups go back.</summary>
-    private async Task<string[]> WarnOfReplacementAsync(TopicImage existing, RestorePoint[] points, Branch[] branches)
-    {
-        if (cluster.Image.FormatLevel < ClusterFeatures.BranchLevel)
-            return existing.Id == points[0].Topic.Id
-                ? []
-                :
-                [
-                    $"The existing topic {existing.Name} has another id than the topic in the backup. The offsets of its groups may refer to other records, and skip restored ones. Check them, and set them with 'raftlog group seek'.",
-                ];
-
-        var ends = (await ReadLeadersAsync()).ToLookup(static each => each.Partition, static each => each.End);
-        var dropped =
-            from index in Enumerable.Range(0, existing.Partitions.Length)
-            let current = existing.BranchOf(index)
-            let position = branches.ElementAtOrDefault(index)?.Replacing(current).SharedEndWith(current.Id) ?? 0
-            where ends[PartitionId.Of(existing.GroupOf(index))].DefaultIfEmpty(long.MaxValue).Max() > position
-            select new SurvivingLog(
-                existing.Name,
-                index,
-                position,
-                position > 0 ? points[index].CompleteMs : 0,
-                Open: []
-            );
-        if (dropped.ToList() is not [_, ..] logs)
-            return [];
-        var partitions = logs.Select(static each => $"{each.Topic}-{each.Partition} at offset {each.CommittedEnd}");
-        return
-        [
-            $"The replacement drops the existing records starting in {string.Join(", ", partitions)}. Groups that have read further go back. If a processor wrote the dropped records, rewind its group with 'raftlog group seek'.",
-            .. await WarnOfTransactionsAsync(logs),
-        ];
-    }
-
-    private async Task<string[]> WarnOfTransactionsAsync(List<SurvivingLog> logs)
-    {
-        if (backup.Transactions is null || cluster.Image.FormatLevel < ClusterFeatures.ReconciliationLevel)
-            return [];
-        var found = await backup.Transactions.AskAsync(new(logs, ProducerIds: [], IsReadOnly: true));
-        return ElectionLoss.DescribeCommits(found.Responses.SelectMany(static each => each.Markers)) is { } commits
-            ? [commits]
-            : [];
-    }
 
     /// <summary>
     /// Keeps the share groups' state only if the topic returns to those groups. In a copy, that state would write dead
@@ -270,7 +237,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
     /// <summary>Backs up the partitions that have a leader, and returns those that remain incomplete.</summary>
     private async Task<IReadOnlyList<PartitionUpload>> UploadAsync(params TopicImage?[] topics)
     {
-        var reporting = await ReadLeadersAsync();
+        var reporting = await backup.Progress.ReadLeadersAsync();
         List<PartitionId> led =
         [
             .. reporting
@@ -289,7 +256,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         bool isReplaced
     )
     {
-        var leaders = (await ReadLeadersAsync()).ToLookup(static each => each.Partition);
+        var leaders = (await backup.Progress.ReadLeadersAsync()).ToLookup(static each => each.Partition);
         return Array.ConvertAll(points, point =>
         {
             var id = PartitionId.Of(point.Topic.GroupOf(point.Index));
@@ -308,7 +275,4 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                 : point;
         });
     }
-
-    private async Task<IEnumerable<LeaderProgress>> ReadLeadersAsync() =>
-        (await backup.Progress.AskAsync(CancellationToken.None)).SelectMany(static broker => broker.Leaders);
 }

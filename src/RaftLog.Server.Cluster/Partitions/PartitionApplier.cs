@@ -266,7 +266,7 @@ internal sealed class PartitionApplier
             var partitions = topic.Partitions.Select(partition =>
                 (topic.GroupOf(partition.Index), new TopicPartition(topic.Name, partition.Index))
             );
-            Try(topic, partition: 0, () => _host.DeletePartitions(partitions));
+            Try(topic, partition: 0, () => Delete(partitions, image));
             _witnesses.Deleted(topic);
             foreach (var partition in topic.Partitions)
                 _placements.Forget(topic.GroupOf(partition.Index));
@@ -371,12 +371,18 @@ internal sealed class PartitionApplier
     private void DeleteLeftovers(MetadataImage image)
     {
         if (PendingDeletions(image) is { Count: > 0 } awaited)
-            _host.DeletePartitions(
+            Delete(
                 ReplicasOf(awaited)
                     .Select(group => (group, new TopicPartition(awaited[group.TopicId].Name, group.Partition)))
-                    .ToList()
+                    .ToList(),
+                image
             );
     }
+
+    private void Delete(IEnumerable<(RaftGroupId, TopicPartition)> partitions, MetadataImage image) =>
+        _host.DeletePartitions(partitions, group =>
+            image.DeletedTopics.GetValueOrDefault(group.TopicId)?.KeptPartitions.Contains(group.Partition) == true
+        );
 
     /// <summary>
     /// Raises <c>Deleted</c> for deleted topics that await this broker's confirmation and have no replicas left here.

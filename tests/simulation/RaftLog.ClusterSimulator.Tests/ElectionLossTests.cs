@@ -99,6 +99,7 @@ public sealed class ElectionLossTests
             await StartBrokerAsync(3);
 
             await ElectAsync(Coordinator);
+            Assert.Empty(await ReadAsync());
             await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
 
             Assert.True(
@@ -160,6 +161,72 @@ public sealed class ElectionLossTests
             Assert.Equal(["shared", "backed up"], await ReadAsync());
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_replacement_keeps_the_log_of_a_returning_broker_unless_it_has_uploaded_it(bool isOffline) =>
+        SimulateAsync(async () =>
+        {
+            _hasBucket = true;
+            await StartAsync(Doomed, Safe, isV2: true);
+            await Cluster.ProduceAsync(Output.Topic, "backed up");
+            var backup = await BackUpAsync();
+            await Cluster.ProduceAsync(Output.Topic, "last");
+            int[] lost = isOffline ? [4, 5] : [4];
+            await Cluster.LoseAsync(lost);
+
+            await RestoreAsync(backup, new(Output.Topic, Replace: true, Accept: isOffline ? [$"{Output}"] : null));
+            await Task.WhenAll(lost.Select(StartBrokerAsync));
+
+            await EventuallyAsync(() => Cluster.Image(4).DeletedTopics.IsEmpty);
+            Assert.Equal(isOffline ? 1 : 0, Cluster.Quarantined(4).Count);
+        });
+
+    [Fact]
+    public Task After_a_metadata_recovery_a_replacement_does_not_empty_a_partition_of_the_previous_backup() =>
+        SimulateAsync(async () =>
+        {
+            var previous = await LoseBackedUpRecordAsync();
+            Cluster.Kill(1, 2, 3);
+            Cluster.Wipe(3);
+            Cluster.MoveToNewDisk(1);
+            Cluster.Recover(1);
+            await StartBrokerAsync(1);
+            await Task.WhenAll(StartBrokerAsync(2), StartBrokerAsync(3));
+            await EventuallyAsync(() => Cluster.Image(1).Backup?.PreviousId == previous);
+            var (current, request) = (Cluster.Image(1).Backup?.Id ?? "", new TopicRestoreRequest(Output.Topic));
+
+            await EventuallyAsync(async () =>
+            {
+                Assert.Null(await Api.RestoreAsync(current, request with { Replace = true, Accept = [$"{Output}"] }));
+                return Api.LastError.Contains($"--from {previous}", StringComparison.Ordinal);
+            });
+        });
+
+    [Fact]
+    public Task A_client_that_knows_the_new_branch_cannot_commit_a_lost_position() =>
+        SimulateAsync(async () =>
+        {
+            await StartAsync(Doomed, Safe, isV2: true);
+            await Cluster.Operator.CommitAsync("g", Output, 0);
+            await Cluster.MoveAsync(new(TopicNames.ConsumerOffsets, 0), Safe);
+            await Cluster.StopAsync(3);
+            var lost = await Cluster.ProduceAsync(Output.Topic, "lost") + 1;
+            await Cluster.LoseAsync(4, 5);
+            await StartBrokerAsync(3);
+            await Cluster.Operator.CommitAsync("g", Output, lost);
+            await ElectAsync(Output);
+            await EventuallyAsync(async () =>
+                (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset == 0
+            );
+
+            Assert.Equal(ErrorCode.OffsetOutOfRange, (await Cluster.Operator.CommitAsync("g", Output, lost)).Error());
+
+            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
+            var end = await Cluster.ProduceAsync(Output.Topic, "new") + 1;
+            Assert.Equal(ErrorCode.None, (await Cluster.Operator.CommitAsync("g", Output, end)).Error());
+        });
+
     [Fact]
     public Task A_forced_election_leaves_the_lost_records_in_the_backup() =>
         SimulateAsync(async () =>
@@ -175,6 +242,26 @@ public sealed class ElectionLossTests
             Assert.Equal(["shared", "new"], await ReadAsync());
             await RestoreAsync(backup, new(Output.Topic, Before: beforeMs, Replace: true));
             Assert.Equal(["shared", "backed up"], await ReadAsync());
+        });
+
+    [Fact]
+    public Task Commits_whose_coordinator_is_lost_too_are_reported_as_unknown() =>
+        SimulateAsync(async () =>
+        {
+            _hasBucket = true;
+            var producer = await StartAsync(Doomed, Doomed, isV2: true);
+            await Cluster.ProduceAsync(Output.Topic);
+            var backup = await BackUpAsync();
+            await Cluster.StopAsync(3);
+            await RunAsync(producer, "lost", commits: true);
+            await Cluster.LoseAsync(4, 5);
+            await StartBrokerAsync(3);
+
+            var receipt = await RestoreAsync(backup, new(Output.Topic, Replace: true, Accept: [$"{Output}"]));
+            var result = await ElectAsync(Coordinator);
+
+            Assert.Contains("cannot be listed", string.Concat(receipt.Warnings ?? []), StringComparison.Ordinal);
+            Assert.Contains("cannot be listed", result.ErrorMessage, StringComparison.Ordinal);
         });
 
     [Fact]
@@ -286,6 +373,7 @@ public sealed class ElectionLossTests
         return Cluster.StartAsync(id, options =>
         {
             options.Transactions["transaction.state.log.num.partitions"] = "1";
+            options.Groups["offsets.topic.num.partitions"] = "1";
             options.TopicDefaults["min.insync.replicas"] = "2";
             options.SchemaRegistry.Port = 8081;
             options.Tiering.Url = _hasBucket ? "file:///store" : null;

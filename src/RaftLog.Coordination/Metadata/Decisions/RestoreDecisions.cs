@@ -103,12 +103,16 @@ public static class RestoreDecisions
         );
     }
 
-    /// <summary>Adds topics to a running cluster, and atomically deletes the topic that they replace, if any.</summary>
+    /// <summary>
+    /// Adds topics to a running cluster, and atomically deletes the topic that they replace, if any. The logs of its
+    /// partitions in <paramref name="notUploaded"/> are kept.
+    /// </summary>
     public static Decision<RestoreResult> RestoreTopics(
         MetadataMachine machine,
         ConfigLookup lookup,
         RestoreOrder order,
-        Guid? replaced
+        Guid? replaced,
+        IEnumerable<int> notUploaded
     )
     {
         List<MetadataRecord> records = [];
@@ -117,7 +121,11 @@ public static class RestoreDecisions
             var (deleted, results) = machine.DecideDeleteTopics([new TopicToDelete(null, id)]);
             if (results[0] is { Error: not ErrorCode.None } failed)
                 return Reject(failed.Error, $"The existing topic cannot be replaced: {failed.Message}");
-            records.AddRange(deleted);
+            ImmutableArray<int> kept =
+                machine.Image.FormatLevel >= ClusterFeatures.ReconciliationLevel ? [.. notUploaded] : [];
+            records.AddRange(
+                deleted.Select(each => each is DeleteTopicRecord topic ? topic with { KeptPartitions = kept } : each)
+            );
             var existing = machine.Image.TopicsById[id];
             order = order with
             {

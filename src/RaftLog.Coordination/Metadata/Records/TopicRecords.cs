@@ -48,6 +48,9 @@ public sealed record AddPartitionsRecord(
 /// <param name="TopicId">The topic id, which must belong to that name.</param>
 public sealed record DeleteTopicRecord(string Name, Guid TopicId) : MetadataRecord
 {
+    /// <inheritdoc cref="DeletedTopicImage.KeptPartitions"/>
+    public ImmutableArray<int> KeptPartitions { get; init; } = [];
+
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.DeleteTopic;
 }

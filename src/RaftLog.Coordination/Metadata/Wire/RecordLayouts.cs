@@ -116,6 +116,9 @@ internal sealed partial class DeleteTopicLayout
     public partial string Name { get; set; }
 
     public partial Guid TopicId { get; set; }
+
+    [Field("0+", Tag = 0)]
+    public partial List<int> KeptPartitions { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 9)]
@@ -174,6 +177,9 @@ internal sealed partial class RetainDeletedTopicLayout
     public partial string Name { get; set; }
 
     public partial List<int> AwaitedBrokers { get; set; }
+
+    [Field("0+", Tag = 0)]
+    public partial List<int> KeptPartitions { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 14)]

@@ -31,7 +31,7 @@ internal static class RecordMapping
             UnregisterBrokerRecord r => new UnregisterBrokerLayout { NodeId = r.Node.Value },
             CreateTopicRecord r => ToLayout(r),
             AddPartitionsRecord r => ToLayout(r),
-            DeleteTopicRecord r => new DeleteTopicLayout { Name = r.Name, TopicId = r.TopicId },
+            DeleteTopicRecord r => ToLayout(r),
             ConfirmTopicDeletionsRecord r => new ConfirmTopicDeletionsLayout
             {
                 NodeId = r.Node.Value,
@@ -46,12 +46,7 @@ internal static class RecordMapping
                 NodeId = r.Node.Value,
                 NextProducerId = r.NextProducerId,
             },
-            RetainDeletedTopicRecord r => new RetainDeletedTopicLayout
-            {
-                TopicId = r.Topic.Id,
-                Name = r.Topic.Name,
-                AwaitedBrokers = [.. r.Topic.AwaitedBrokers],
-            },
+            RetainDeletedTopicRecord r => ToLayout(r.Topic),
             PartitionStatesRecord r => PartitionMapping.ToLayout(r),
             SetTargetsRecord r => PartitionMapping.ToLayout(r),
             ClearTargetsRecord r => PartitionMapping.ToLayout(r),
@@ -290,7 +285,16 @@ internal static class RecordMapping
         );
     }
 
-    private static DeleteTopicRecord FromLayout(DeleteTopicLayout layout) => new(layout.Name, layout.TopicId);
+    private static DeleteTopicLayout ToLayout(DeleteTopicRecord record) =>
+        new()
+        {
+            Name = record.Name,
+            TopicId = record.TopicId,
+            KeptPartitions = [.. record.KeptPartitions],
+        };
+
+    private static DeleteTopicRecord FromLayout(DeleteTopicLayout layout) =>
+        new(layout.Name, layout.TopicId) { KeptPartitions = [.. layout.KeptPartitions] };
 
     private static ConfirmTopicDeletionsRecord FromLayout(ConfirmTopicDeletionsLayout layout) =>
         new(Node(layout.NodeId), [.. layout.TopicIds]);
@@ -307,6 +311,15 @@ internal static class RecordMapping
         return new(NodeOrNone(layout.NodeId), layout.NextProducerId);
     }
 
+    private static RetainDeletedTopicLayout ToLayout(DeletedTopicImage topic) =>
+        new()
+        {
+            TopicId = topic.Id,
+            Name = topic.Name,
+            AwaitedBrokers = [.. topic.AwaitedBrokers],
+            KeptPartitions = [.. topic.KeptPartitions],
+        };
+
     private static RetainDeletedTopicRecord FromLayout(RetainDeletedTopicLayout layout) =>
         new(
             new DeletedTopicImage
@@ -314,6 +327,7 @@ internal static class RecordMapping
                 Id = layout.TopicId,
                 Name = layout.Name,
                 AwaitedBrokers = [.. layout.AwaitedBrokers],
+                KeptPartitions = [.. layout.KeptPartitions],
             }
         );
 

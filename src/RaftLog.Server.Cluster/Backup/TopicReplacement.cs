@@ -1,0 +1,90 @@
+using RaftLog.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
+using RaftLog.Replication.Tiering;
+
+namespace RaftLog.Server.Cluster.Backup;
+
+/// <summary>Finds out what is lost when a <see cref="TopicRestore"/> replaces an existing topic.</summary>
+internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cluster, TopicImage existing)
+{
+    /// <summary>After a metadata recovery, a partition without a leader is only in the previous folder.</summary>
+    internal async Task RejectIfInPreviousFolderAsync(RestorePoint[] points)
+    {
+        if (cluster.Image.Backup?.PreviousId is not { } previous)
+            return;
+        foreach (var point in points.Where(static each => each.Backup is null))
+        {
+            var (name, group) = (point.Topic.Name, point.Topic.GroupOf(point.Index));
+            var stored = await new RestorePoints(backup.Storage, previous, group).FindAtAsync(long.MaxValue);
+            if (stored?.EndOffset > stored?.StartOffset)
+                throw new BackupException(
+                    ErrorCode.PolicyViolation,
+                    $"The replacement would empty {name}-{point.Index}, whose records are only in the previous backup. Save them with 'raftlog topic restore {name} --from {previous} --as {name}-backup', and elect the partition with --force. With --replace instead of --as, the topic's other partitions go back to that backup too."
+                );
+        }
+    }
+
+    /// <summary>A broker that is down may have the last copy of such a partition's newest records.</summary>
+    internal async Task<List<int>> ListNotUploadedAsync(IReadOnlyList<PartitionUpload> incomplete)
+    {
+        var uploaded = (await backup.Progress.ReadLeadersAsync()).Select(static each => each.Partition).ToHashSet();
+        uploaded.ExceptWith(incomplete.Select(static each => each.Partition));
+        return
+        [
+            .. Enumerable
+                .Range(0, existing.Partitions.Length)
+                .Where(index => !uploaded.Contains(PartitionId.Of(existing.GroupOf(index)))),
+        ];
+    }
+
+    /// <summary>Reports the records that a replacement drops, and so the offsets to which groups go back.</summary>
+    internal async Task<string[]> WarnAsync(RestorePoint[] points, Branch[] branches)
+    {
+        if (cluster.Image.FormatLevel < ClusterFeatures.BranchLevel)
+            return existing.Id == points[0].Topic.Id
+                ? []
+                :
+                [
+                    $"The existing topic {existing.Name} has another id than the topic in the backup. The offsets of its groups may refer to other records, and skip restored ones. Check them, and set them with 'raftlog group seek'.",
+                ];
+
+        var ends = (await backup.Progress.ReadLeadersAsync()).ToLookup(
+            static each => each.Partition,
+            static each => each.End
+        );
+        var dropped =
+            from index in Enumerable.Range(0, existing.Partitions.Length)
+            let current = existing.BranchOf(index)
+            let position = branches.ElementAtOrDefault(index)?.Replacing(current).SharedEndWith(current.Id) ?? 0
+            where ends[PartitionId.Of(existing.GroupOf(index))].DefaultIfEmpty(long.MaxValue).Max() > position
+            select new SurvivingLog(
+                existing.Name,
+                index,
+                position,
+                position > 0 ? points[index].CompleteMs : 0,
+                Open: []
+            );
+        if (dropped.ToList() is not [_, ..] logs)
+            return [];
+        var partitions = logs.Select(static each => $"{each.Topic}-{each.Partition} at offset {each.CommittedEnd}");
+        return
+        [
+            $"The replacement drops the existing records starting in {string.Join(", ", partitions)}. Groups that have read further go back. If a processor wrote the dropped records, rewind its group with 'raftlog group seek'.",
+            .. await WarnOfTransactionsAsync(logs),
+        ];
+    }
+
+    private async Task<string[]> WarnOfTransactionsAsync(List<SurvivingLog> logs)
+    {
+        if (backup.Transactions is null || cluster.Image.FormatLevel < ClusterFeatures.ReconciliationLevel)
+            return [];
+        var found = await backup.Transactions.AskAsync(new(logs, ProducerIds: [], IsReadOnly: true));
+        string?[] warnings =
+        [
+            ElectionLoss.DescribeCommits(found.Responses.SelectMany(static each => each.Markers)),
+            ElectionLoss.DescribeUnavailable(found.Unavailable),
+        ];
+        return [.. warnings.OfType<string>()];
+    }
+}
