@@ -14,7 +14,7 @@ internal sealed record CoordinatorServices
     public required IPartitionLookup Partitions { get; init; }
 
     /// <summary>By default, reads only the partitions that this broker leads.</summary>
-    public HighWatermarkFetcher HighWatermarks
+    public LeaderOffsetFetcher HighWatermarks
     {
         get => field ??= new(Cluster, Partitions, new NoPeerCalls());
         init;

@@ -17,7 +17,7 @@ namespace RaftLog.Server.AdminApi.FanOut;
 internal sealed class LocalGroups(
     NodeId selfId,
     GroupCoordinator coordinator,
-    HighWatermarkFetcher highWatermarks,
+    LeaderOffsetFetcher highWatermarks,
     Caller caller,
     TimeProvider time
 )

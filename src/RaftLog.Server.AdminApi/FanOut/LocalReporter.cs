@@ -23,7 +23,7 @@ internal sealed class LocalReporter(
     CallerFactory callers,
     LocalBrokerSampler sampler,
     GroupCoordinator coordinator,
-    HighWatermarkFetcher highWatermarks,
+    LeaderOffsetFetcher highWatermarks,
     MirrorService mirrors,
     IRestartPermission restart,
     BrokerMetrics metrics

@@ -39,7 +39,7 @@ internal sealed record ApiServices
 
     public required MirrorService Mirrors { get; init; }
 
-    public required HighWatermarkFetcher HighWatermarks { get; init; }
+    public required LeaderOffsetFetcher HighWatermarks { get; init; }
 
     public required BulkLimits Bulk { get; init; }
 

@@ -131,6 +131,9 @@ internal enum PeerCallKind : byte
     /// <summary>Asks the receiver's transaction coordinators about producers and outcomes. Format level 11.</summary>
     ReconcileTransactions = 42,
 
+    /// <summary>To a leader: return the log start offsets of partitions. Earlier releases reject this call.</summary>
+    ReadPartitionStarts = 43,
+
     /// <summary>
     /// To a leader: list or discard a partition's corrupt ranges. Earlier releases reject this call, and the admin API
     /// returns 503.

@@ -10,7 +10,7 @@ namespace RaftLog.Server.CoordinatorRuntime.Groups;
 /// <summary>
 /// Samples consumer groups for a metrics scrape. Each coordinator shard is queried in turn, through its request queue.
 /// </summary>
-internal sealed class GroupMetricsSource(GroupCoordinator groups, HighWatermarkFetcher ends) : IGroupMetricsSource
+internal sealed class GroupMetricsSource(GroupCoordinator groups, LeaderOffsetFetcher ends) : IGroupMetricsSource
 {
     public async Task<IReadOnlyList<GroupSample>> GroupsAsync(CancellationToken cancellationToken) =>
         await GroupsAsync(static _ => true, withOffsets: true, cancellationToken);

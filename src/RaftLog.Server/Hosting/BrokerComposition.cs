@@ -80,7 +80,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     {
         var groupLogger = loggers.CreateLogger("RaftLog.Server.Groups"); // scripts and log filters depend on this name
         _groupDeadlines = new DeadlineWheel(node.Calendar);
-        var highWatermarks = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);
+        var highWatermarks = new LeaderOffsetFetcher(member.Metadata, node.Partitions, node.PeerCalls);
         var coordinators = new CoordinatorServices
         {
             Cluster = member.Metadata,
@@ -206,6 +206,13 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var (cluster, time) = (member.Metadata, node.Time);
         var transfers = new LeadershipTransfers(cluster.SelfId, node.Partitions, node.PeerCalls, time);
         node.Calls.Register(PeerCallKind.TransferLeadership, transfers.HandleAsync);
+        var logStarts = new LeaderOffsetFetcher(
+            cluster,
+            node.Partitions,
+            node.PeerCalls,
+            PeerCallKind.ReadPartitionStarts
+        );
+        node.Calls.Register(PeerCallKind.ReadPartitionStarts, logStarts.HandleAsync);
         var internalProducer = ServeInternalProducer(node, cluster, shares);
         var audit = CreateAudit(node, cluster, internalProducer, metrics, loggers);
         var authorizer = new AuditingAuthorizer(AuthorizerOf(node, cluster, metrics, loggers), audit);
@@ -399,7 +406,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         ClusterMember member,
         HandlerServices handlers,
         ApiTable apis,
-        HighWatermarkFetcher highWatermarks,
+        LeaderOffsetFetcher highWatermarks,
         IRestartPermission restart,
         BrokerMetrics metrics
     )

@@ -80,7 +80,7 @@ internal static class GroupApis
             Concurrent(
                 ApiKey.OffsetFetch,
                 new OffsetFetchForwarder(
-                    new OffsetFetchHandler(authorizer, cluster, groups),
+                    new OffsetFetchHandler(authorizer, cluster, groups, new(services)),
                     cluster,
                     services.Leadership,
                     groups,

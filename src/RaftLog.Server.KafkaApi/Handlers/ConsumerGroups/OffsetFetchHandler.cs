@@ -15,8 +15,12 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 /// group error is set on every partition, because those clients treat an empty response as "no offset" (KP-66).
 /// Divergences from Kafka: <c>OffsetFetchForwarder</c> wraps this handler.
 /// </remarks>
-internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadata cluster, GroupCoordinator coordinator)
-    : RequestHandler<OffsetFetchRequest, OffsetFetchResponse>
+internal sealed class OffsetFetchHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    GroupCoordinator coordinator,
+    OutdatedOffsets outdated
+) : RequestHandler<OffsetFetchRequest, OffsetFetchResponse>
 {
     private const short GroupErrorsFromVersion = 2;
     private const short SeveralGroupsFromVersion = 8;
@@ -27,8 +31,12 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
     {
         var requested = GroupsOf(context, request);
         var fanOut = new GroupFanOut<OffsetFetchResponse.Group>(coordinator, context, requested.Count, rows =>
-            Respond(context, request, rows)
-        );
+        {
+            if (requested.Exists(outdated.MayExist))
+                _ = RaiseAndRespondAsync(context, request, rows);
+            else
+                Respond(context, request, rows);
+        });
         for (var i = 0; i < requested.Count; i++)
             AddGroup(context, fanOut, i, requested[i], request.RequireStable);
         fanOut.Start();
@@ -124,6 +132,17 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
         foreach (var row in rows)
             context.RecordError(row.ErrorCode);
         context.Respond(ResponseOf(context, request, rows));
+    }
+
+    private async Task RaiseAndRespondAsync(
+        RequestContext context,
+        OffsetFetchRequest request,
+        OffsetFetchResponse.Group[] rows
+    )
+    {
+        var requested = GroupsOf(context, request);
+        await outdated.RaiseAsync(rows.Where((_, index) => outdated.MayExist(requested[index])));
+        Respond(context, request, rows);
     }
 
     private void AddGroup(

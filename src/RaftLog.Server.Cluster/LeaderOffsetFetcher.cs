@@ -8,22 +8,27 @@ using RaftLog.Server.Cluster.Network;
 namespace RaftLog.Server.Cluster;
 
 /// <summary>
-/// Reads high watermarks from partition leaders, with one RPC per remote broker. Partitions whose leader does not
-/// respond are omitted.
+/// Reads high watermarks or log start offsets from partition leaders, with one RPC per remote broker. Partitions whose
+/// leader does not respond are omitted.
 /// </summary>
 /// <remarks>
 /// Wire format (response rows are in request order):
 /// <code>
 /// request   count : int32 | count x { topic id : uuid | partition : int32 }
-/// response  count x high watermark : int64, -1 if the broker is not the leader or does not know the value yet
+/// response  count x offset : int64, -1 if the broker is not the leader or does not know the value yet
 /// </code>
 /// </remarks>
-internal sealed class HighWatermarkFetcher(IClusterMetadata cluster, IPartitionLookup partitions, IPeerCalls peers)
+internal sealed class LeaderOffsetFetcher(
+    IClusterMetadata cluster,
+    IPartitionLookup partitions,
+    IPeerCalls peers,
+    PeerCallKind kind = PeerCallKind.ReadPartitionEnds
+)
 {
     private const int RowBytes = 20;
 
     /// <summary>
-    /// Returns the partitions' high watermarks. Omits any that are unknown or did not arrive before
+    /// Returns the partitions' offsets. Omits any that are unknown or did not arrive before
     /// <paramref name="cancellationToken"/> was cancelled.
     /// </summary>
     internal async Task<IReadOnlyDictionary<TopicPartition, long>> FindAsync(
@@ -39,7 +44,7 @@ internal sealed class HighWatermarkFetcher(IClusterMetadata cluster, IPartitionL
             if (!image.TryGetTopic(name.Topic, out var topic) || (uint)name.Partition >= (uint)topic.Partitions.Length)
                 continue;
             var group = topic.GroupOf(name.Partition);
-            if (LocalHighWatermark(group) is var end and >= 0)
+            if (LocalOffset(group) is var end and >= 0)
                 ends[name] = end;
             else if (
                 LeaderOf(topic.Partitions[name.Partition], group) is { IsNone: false } leader
@@ -77,7 +82,7 @@ internal sealed class HighWatermarkFetcher(IClusterMetadata cluster, IPartitionL
         var output = new ArrayBufferWriter<byte>(Math.Max(1, count * sizeof(long)));
         var writer = new KafkaWriter(output);
         for (var i = 0; i < count; i++)
-            writer.WriteInt64(LocalHighWatermark(new RaftGroupId(reader.ReadUuid(), reader.ReadInt32())));
+            writer.WriteInt64(LocalOffset(new RaftGroupId(reader.ReadUuid(), reader.ReadInt32())));
         writer.Complete();
         return ValueTask.FromResult(output.WrittenMemory);
     }
@@ -97,9 +102,9 @@ internal sealed class HighWatermarkFetcher(IClusterMetadata cluster, IPartitionL
         return output.WrittenMemory;
     }
 
-    private long LocalHighWatermark(RaftGroupId group) =>
+    private long LocalOffset(RaftGroupId group) =>
         partitions.TryGet(group, out var partition) && partition.Status is { CanServe: true } status
-            ? status.HighWatermark.Value
+            ? (kind == PeerCallKind.ReadPartitionStarts ? status.LogStartOffset : status.HighWatermark).Value
             : -1;
 
     /// <summary>
@@ -120,12 +125,7 @@ internal sealed class HighWatermarkFetcher(IClusterMetadata cluster, IPartitionL
     {
         try
         {
-            var response = await peers.CallAsync(
-                leader,
-                (byte)PeerCallKind.ReadPartitionEnds,
-                Write(rows),
-                cancellationToken
-            );
+            var response = await peers.CallAsync(leader, (byte)kind, Write(rows), cancellationToken);
             return response.Length == rows.Count * sizeof(long) ? Read(response, rows) : [];
         }
         catch (Exception e) when (e is PeerCallException or OperationCanceledException)

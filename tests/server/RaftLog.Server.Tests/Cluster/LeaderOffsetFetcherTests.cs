@@ -4,7 +4,7 @@ using RaftLog.Server.Cluster;
 namespace RaftLog.Server.Tests.Cluster;
 
 /// <summary>Fetching the high watermarks of partitions led by other brokers.</summary>
-public sealed class HighWatermarkFetcherTests
+public sealed class LeaderOffsetFetcherTests
 {
     [Fact]
     public async Task A_leader_timeout_affects_only_the_partitions_of_that_leader()
@@ -27,7 +27,7 @@ public sealed class HighWatermarkFetcherTests
             }
         );
 
-        var ends = await new HighWatermarkFetcher(cluster, broker.Partitions, calls).FindAsync(
+        var ends = await new LeaderOffsetFetcher(cluster, broker.Partitions, calls).FindAsync(
             [new("t", 0), new("t", 1)],
             timeout.Token
         );
