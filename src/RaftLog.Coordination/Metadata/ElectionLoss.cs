@@ -7,6 +7,10 @@ namespace RaftLog.Coordination.Metadata;
 /// <summary>The records and transactions that the unclean election of a log may lose.</summary>
 public sealed record ElectionLoss(ReplicaLog Log)
 {
+    /// <summary>The warning for <see cref="MayLackCommits"/>.</summary>
+    public const string CompactedCommits =
+        "Older commits cannot be listed, because the coordinators have compacted their logs.";
+
     private const int ListedMax = 20;
     private const int IdLengthMax = 200;
 
@@ -21,6 +25,9 @@ public sealed record ElectionLoss(ReplicaLog Log)
 
     /// <summary>The partitions of the transaction coordinators that did not respond.</summary>
     public IReadOnlyList<int> UnavailableCoordinators { get; init; } = [];
+
+    /// <summary>True if <see cref="Markers"/> may lack commits that compaction has removed.</summary>
+    public bool MayLackCommits { get; init; }
 
     /// <summary>The offset below which the log has the same records as the lost replicas.</summary>
     internal Offset SharedEnd => Tail is null ? Log.End : Offset.Min(Log.End, new(Tail.CommittedEnd));
@@ -104,6 +111,8 @@ public sealed record ElectionLoss(ReplicaLog Log)
             yield return "Transactions that are open at that offset are aborted, with their earlier records.";
         if (DescribeCommits(Markers) is { } commits)
             yield return commits;
+        if (MayLackCommits)
+            yield return CompactedCommits;
         if (IdsOf(Markers, ControlRecordType.Abort) is [_, ..] aborted)
             yield return $"These transactional ids have transactions that are aborted: {aborted}.";
         if (

@@ -65,9 +65,11 @@ public sealed record ReconciliationRequest(
 /// <param name="Partition">The coordinator's partition.</param>
 /// <param name="Markers">The decisions that the logs lack.</param>
 /// <param name="KnownProducerIds">The requested producers whose transactions this coordinator ends.</param>
+/// <param name="CompleteSinceMs">The time before which compaction may have removed decisions, in Unix ms.</param>
 public sealed record ReconciliationResponse(
     Guid TopicId,
     int Partition,
     IReadOnlyList<MissingMarker> Markers,
-    IReadOnlyList<long> KnownProducerIds
+    IReadOnlyList<long> KnownProducerIds,
+    long CompleteSinceMs
 );

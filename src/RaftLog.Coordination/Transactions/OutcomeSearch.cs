@@ -20,6 +20,9 @@ public sealed class OutcomeSearch(IEnumerable<SurvivingLog> logs, Term coordinat
     private readonly Dictionary<string, StoredTransaction> _undecided = new(StringComparer.Ordinal);
     private long _completeSinceMs = long.MinValue;
 
+    /// <summary>The time before which compaction may have removed decisions, in Unix ms.</summary>
+    public long CompleteSinceMs => _completeSinceMs;
+
     /// <summary>Examines the next record.</summary>
     /// <param name="record">A committed record.</param>
     /// <param name="followsGap">True if compaction or corruption has removed the record before it.</param>

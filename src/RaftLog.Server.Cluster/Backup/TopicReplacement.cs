@@ -83,6 +83,7 @@ internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cl
         string?[] warnings =
         [
             ElectionLoss.DescribeCommits(found.Responses.SelectMany(static each => each.Markers)),
+            logs.Exists(found.MayLackCommits) ? ElectionLoss.CompactedCommits : null,
             ElectionLoss.DescribeUnavailable(found.Unavailable),
         ];
         return [.. warnings.OfType<string>()];

@@ -72,6 +72,7 @@ internal sealed class LossAssessor(
                 Tail = tail,
                 Markers = [.. markers[(tail.Topic, tail.Partition)]],
                 UnavailableCoordinators = outcomes.Unavailable,
+                MayLackCommits = outcomes.MayLackCommits(tail),
             };
             losses[group] = isForced ? loss : loss with { Objection = loss.FindMissingOutcome() };
         }

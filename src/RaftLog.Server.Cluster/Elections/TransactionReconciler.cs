@@ -5,7 +5,11 @@ using RaftLog.Server.Cluster.Network;
 namespace RaftLog.Server.Cluster.Elections;
 
 /// <summary>The responses of the transaction coordinators, and the partitions of those that gave none.</summary>
-internal sealed record Reconciliation(IReadOnlyList<ReconciliationResponse> Responses, IReadOnlyList<int> Unavailable);
+internal sealed record Reconciliation(IReadOnlyList<ReconciliationResponse> Responses, IReadOnlyList<int> Unavailable)
+{
+    /// <summary>True if compaction may have removed the commit of records that a log lacks.</summary>
+    internal bool MayLackCommits(SurvivingLog log) => Responses.Any(each => each.CompleteSinceMs > log.CompleteMs);
+}
 
 /// <summary>
 /// Asks all transaction coordinators about open transactions (ADR 0048). A log has only a transaction's producer id,

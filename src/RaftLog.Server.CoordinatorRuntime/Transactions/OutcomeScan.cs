@@ -13,7 +13,7 @@ namespace RaftLog.Server.CoordinatorRuntime.Transactions;
 /// </summary>
 internal sealed class OutcomeScan(OutcomeSearch search, TransactionMachine? machine) : ILogScanTarget
 {
-    private readonly TaskCompletionSource<IReadOnlyList<MissingMarker>?> _result = new(
+    private readonly TaskCompletionSource<OutcomeSearch?> _result = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
     private Offset _next;
@@ -21,7 +21,7 @@ internal sealed class OutcomeScan(OutcomeSearch search, TransactionMachine? mach
     public bool IsWanted => true;
 
     /// <summary>Returns null if the partition cannot be read now.</summary>
-    internal static async Task<IReadOnlyList<MissingMarker>?> RunAsync(
+    internal static async Task<OutcomeSearch?> RunAsync(
         Partition partition,
         IBlockingThreads threads,
         IReadOnlyList<SurvivingLog> logs,
@@ -31,9 +31,10 @@ internal sealed class OutcomeScan(OutcomeSearch search, TransactionMachine? mach
         var status = partition.Status;
         if (!status.CanServe)
             return null;
+        var search = new OutcomeSearch(logs, status.LeaderEpoch);
         if ((logs.Count == 0 && machine is null) || status.HighWatermark <= status.LogStartOffset)
-            return [];
-        var scan = new OutcomeScan(new(logs, status.LeaderEpoch), machine);
+            return search;
+        var scan = new OutcomeScan(search, machine);
         return new LogScan(partition, threads, scan, status).TryStart() ? await scan._result.Task : null;
     }
 
@@ -52,5 +53,5 @@ internal sealed class OutcomeScan(OutcomeSearch search, TransactionMachine? mach
         // The coordinator's own partition has no transactions.
     }
 
-    public void Finish(bool hasFailed) => _result.SetResult(hasFailed ? null : search.Finish());
+    public void Finish(bool hasFailed) => _result.SetResult(hasFailed ? null : search);
 }

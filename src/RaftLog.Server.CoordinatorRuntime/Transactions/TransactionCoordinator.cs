@@ -109,7 +109,13 @@ internal sealed class TransactionCoordinator(
         replayed?.Branch = _cluster
             .Image.TopicsById.GetValueOrDefault(id.TopicId)
             ?.Branches.GetValueOrDefault(id.Partition);
-        return new(id.TopicId, id.Partition, found, replayed?.SelectKnown(request.ProducerIds) ?? known);
+        return new(
+            id.TopicId,
+            id.Partition,
+            found.Finish(),
+            replayed?.SelectKnown(request.ProducerIds) ?? known,
+            found.CompleteSinceMs
+        );
     }
 
     private Task<T[]> QueryAllShardsAsync<T>(Func<Call<T>> newCall) =>
