@@ -25,16 +25,22 @@ internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cl
         }
     }
 
-    /// <summary>A broker that is down may have the last copy of such a partition's newest records.</summary>
+    /// <summary>
+    /// A broker that is down may have the last copy of such a partition's newest records, or of those that its unclean
+    /// election has lost.
+    /// </summary>
     internal async Task<List<int>> ListNotUploadedAsync(IReadOnlyList<PartitionUpload> incomplete)
     {
         var uploaded = (await backup.Progress.ReadLeadersAsync()).Select(static each => each.Partition).ToHashSet();
         uploaded.ExceptWith(incomplete.Select(static each => each.Partition));
+        var isAnyBrokerDown = cluster.Image.Brokers.Values.Any(static each => each.IsFenced);
         return
         [
-            .. Enumerable
-                .Range(0, existing.Partitions.Length)
-                .Where(index => !uploaded.Contains(PartitionId.Of(existing.GroupOf(index)))),
+            .. from partition in existing.Partitions
+            where
+                !uploaded.Contains(PartitionId.Of(existing.GroupOf(partition.Index)))
+                || (isAnyBrokerDown && partition.Survivor is not null)
+            select partition.Index,
         ];
     }
 

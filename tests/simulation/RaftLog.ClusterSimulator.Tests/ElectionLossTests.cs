@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using RaftLog.Admin.Models;
 using RaftLog.ClusterSimulator.Claims;
 using RaftLog.ClusterSimulator.Clients;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -180,6 +181,62 @@ public sealed class ElectionLossTests
 
             await EventuallyAsync(() => Cluster.Image(4).DeletedTopics.IsEmpty);
             Assert.Equal(isOffline ? 1 : 0, Cluster.Quarantined(4).Count);
+        });
+
+    [Fact]
+    public Task A_replacement_keeps_the_records_that_an_earlier_election_has_lost() =>
+        SimulateAsync(async () =>
+        {
+            var backup = await LoseBackedUpRecordAsync();
+            await ElectAsync(Output, alter: static request => request.IsForced = true);
+
+            await RestoreAsync(backup, new(Output.Topic, Replace: true, Accept: [$"{Output}"]));
+            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
+
+            await EventuallyAsync(() => Cluster.Image(4).DeletedTopics.IsEmpty);
+            Assert.Single(Cluster.Quarantined(4));
+        });
+
+    [Fact]
+    public Task An_elected_coordinator_gives_consumers_no_offset_below_the_log_start() =>
+        SimulateAsync(async () =>
+        {
+            var offsets = new TopicPartition(TopicNames.ConsumerOffsets, 0);
+            await StartAsync([1, 2], Safe, isV2: true);
+            await Cluster.Operator.CommitAsync("g", Output, 0);
+            await Cluster.MoveAsync(offsets, Doomed);
+            await Cluster.StopAsync(3);
+            var end = await Cluster.ProduceAsync(Output.Topic) + 1;
+            await Cluster.Operator.CommitAsync("g", Output, end);
+            await Cluster.Operator.TrimAsync(Output, end);
+            await Cluster.LoseAsync(4, 5);
+            await StartBrokerAsync(3);
+
+            await ElectAsync(offsets);
+
+            Assert.Equal(end, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+        });
+
+    [Fact]
+    public Task An_election_says_that_compacted_commits_cannot_be_listed() =>
+        SimulateAsync(async () =>
+        {
+            var producer = await StartAsync(Doomed, Safe, isV2: true);
+            await Cluster.StopAsync(3);
+            await RunAsync(producer, "lost", commits: true);
+            await Cluster.Operator.SetConfigAsync(
+                ConfigResourceType.Topic,
+                Coordinator.Topic,
+                "max.compaction.lag.ms",
+                "1000"
+            );
+            await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(1));
+            await Cluster.LoseAsync(4, 5);
+            await StartBrokerAsync(3);
+
+            var result = await ElectAsync(Output);
+
+            Assert.EndsWith(ElectionLoss.CompactedCommits, result.ErrorMessage, StringComparison.Ordinal);
         });
 
     [Fact]
