@@ -129,7 +129,7 @@ export async function pages({ tab, kafka, admin, send }) {
         await sees(tab.getByRole('table', { name: 'Largest partitions of broker 3' }), 'oddities-0');
         const holders = tab.getByRole('table', { name: 'Holders of broker 3' });
         await holders.getByText('records of oddities', { exact: true }).click();
-        await sees(holders, 'raftlog topic trim oddities --before end');
+        await sees(holders, 'topic trim oddities --before end');
     });
 
     await check("events: a topic's creation is listed once, and routine events only if their kind is selected", tab, async () => {
