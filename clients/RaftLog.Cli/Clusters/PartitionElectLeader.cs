@@ -194,5 +194,6 @@ internal sealed class PartitionElectLeader : Verb
                 : "failed"
             },
             { "reason", outcome.Problem?.Description, ColumnVisibility.Wide },
+            { "loss", outcome.Loss, ColumnVisibility.Wide },
         };
 }

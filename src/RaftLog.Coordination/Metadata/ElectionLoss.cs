@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using RaftLog.Primitives;
 using RaftLog.Records;
 
@@ -11,7 +12,9 @@ public sealed record ElectionLoss(ReplicaLog Log)
     public const string CompactedCommits =
         "Older commits cannot be listed, because the coordinators have compacted their logs.";
 
-    private const int ListedMax = 20;
+    /// <summary>The UTF-8 bytes of one list. A message has up to four, and must fit into a Kafka string.</summary>
+    private const int ListBytesMax = 7000;
+
     private const int IdLengthMax = 200;
 
     /// <summary>The reason that the election must not run, with the next step; otherwise null.</summary>
@@ -100,9 +103,10 @@ public sealed record ElectionLoss(ReplicaLog Log)
 
     private static string List(IEnumerable<string> items)
     {
-        var all = items.Distinct().ToList();
-        return string.Join(", ", all.Take(ListedMax).Select(static each => each[..Math.Min(each.Length, IdLengthMax)]))
-            + (all.Count > ListedMax ? $" and {all.Count - ListedMax} more" : "");
+        var all = items.Distinct().Select(static each => each[..Math.Min(each.Length, IdLengthMax)]).ToList();
+        var bytes = 0;
+        var listed = all.TakeWhile(each => (bytes += Encoding.UTF8.GetByteCount(each) + 2) <= ListBytesMax).ToList();
+        return string.Join(", ", listed) + (all.Count > listed.Count ? $" and {all.Count - listed.Count} more" : "");
     }
 
     private IEnumerable<string> DescribeTransactions()

@@ -11,6 +11,21 @@ public sealed class OutcomeSearchTests
     private readonly TransactionHarness _bench = new();
 
     [Theory]
+    [InlineData(300, "billing-99.")]
+    [InlineData(5000, " more.")]
+    public void A_report_names_as_many_transactional_ids_as_fit_into_a_response(int count, string end)
+    {
+        _bench.End(_bench.Begin(), commits: true, isV2: true);
+        var marker = _bench.WriteMarkers().Marker;
+        var markers = Enumerable.Range(0, count).Select(i => new MissingMarker("t", 0, $"billing-{i}", marker, null));
+
+        var report = ElectionLoss.DescribeCommits(markers);
+
+        Assert.EndsWith(end, report, StringComparison.Ordinal);
+        Assert.InRange(report?.Length ?? 0, 1, short.MaxValue / 4);
+    }
+
+    [Theory]
     [InlineData(false, -4000)]
     [InlineData(false, 0)]
     [InlineData(false, 4000)]
