@@ -96,6 +96,9 @@ internal sealed class RestoreTopic : RestoreVerb
             var rewinds = planned is { KeepsOffsets: true }
                 ? await GroupRewinds.WatchAsync(run, partition => partition.Topic == name)
                 : null;
+
+            // The offsets of a deleted topic are hidden.
+            rewinds?.MayLackGroups |= name == topic && !replaces;
             var receipt = await WarnIfUnconfirmedAsync(run, name, offsets, SendAsync(request, planned is null));
             if (offsets is { HasCommits: true })
                 await offsets.CommitAsync(receipt.Contents?.Partitions ?? []);

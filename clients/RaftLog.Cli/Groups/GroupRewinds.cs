@@ -18,7 +18,7 @@ internal sealed class GroupRewinds
     private GroupRewinds(Invocation run, AdminClient admin, List<GroupPosition>? before) =>
         (_run, _admin, _before) = (run, admin, before);
 
-    /// <summary>True if the listing has silently omitted the groups of a coordinator without a leader.</summary>
+    /// <summary>True if the listing may have silently omitted groups, such as those of an offline coordinator.</summary>
     internal bool MayLackGroups { get; set; }
 
     /// <summary>Reads the offsets before the operation.</summary>

@@ -1,4 +1,5 @@
 using RaftLog.Admin.Planning;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Protocol;
 using RaftLog.Replication.Tiering;
@@ -111,7 +112,7 @@ internal sealed class ClusterRestore(
             yield return $"Backup {source.Id} was taken over by {taker.Id}, which has the later records. The restore waits up to a minute, until that cluster has stopped deleting.";
     }
 
-    /// <summary>Configs cause these changes, so they do not fail the restore. Call before the topics exist.</summary>
+    /// <summary>These warnings do not fail the restore. Call before the topics exist.</summary>
     private IEnumerable<string> WarningsOfTopics(BackupSurvey survey)
     {
         if (
@@ -120,6 +121,9 @@ internal sealed class ClusterRestore(
             && survey.Partitions.Any(each => each.Topic.Name == audit)
         )
             yield return $"This cluster has created its audit topic, so the backup's topic {audit} gets the suffix .restored. ACLs that name {audit} do not protect the renamed topic, and groups have no offsets in it.";
+
+        if (survey.Metadata.Image.TopicsByName.ContainsKey(TopicNames.TransactionState))
+            yield return RestoreStart.PartialTransactions;
 
         var paused = survey.Partitions.Where(static each => each is { IsUploaded: false, Backup: not null });
         if (paused.Select(static each => each.Topic.Name).Distinct().ToList() is [_, ..] names)

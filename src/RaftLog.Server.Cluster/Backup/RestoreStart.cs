@@ -42,6 +42,10 @@ internal sealed record RestoredPositions(ImmutableArray<(RaftGroupId Group, Bran
 /// </summary>
 internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluster, TimeProvider time)
 {
+    /// <summary>The warning for a backup of a cluster that has used transactions.</summary>
+    internal const string PartialTransactions =
+        "A committed transaction lacks its records here if it ran after their partition's restore point. Such transactions cannot be listed.";
+
     private const string EarlierReleaseWarning =
         "The backup's cluster ran release 0.2.0, which deletes objects that other clusters need, and ignores a take-over."
         + " If that cluster still runs, copy the records now: raftlog cluster detach";

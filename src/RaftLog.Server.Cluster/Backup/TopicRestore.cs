@@ -85,7 +85,9 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         var survey = Survey(order, metadata, points);
         var restored = NewTopicOf(order, points[0]);
         var branches = Array.ConvertAll(points, point => point.BranchAs(restored.Id, SharesBranches(order.From)));
-        var ofReplacement = replacement is null ? [] : await replacement.WarnAsync(points, branches);
+        var ofReplacement = replacement is null
+            ? WarnOfTransactions(metadata)
+            : await replacement.WarnAsync(points, branches);
         var kept = replacement is null ? [] : await replacement.ListNotUploadedAsync(uploads);
         var report = await start.RunAsync(
             survey,
@@ -155,6 +157,10 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         if (groups.Count > 0 && !isOwn)
             yield return $"The output and the dead letters of their finished records may be only in backup {order.From}. Restore those topics too, or rewind the groups with 'raftlog group seek'.";
     }
+
+    /// <summary>Without an existing topic, nothing shows where the restored records end too early.</summary>
+    private static string[] WarnOfTransactions(BackedUpMetadata metadata) =>
+        metadata.Image.TopicsByName.ContainsKey(TopicNames.TransactionState) ? [RestoreStart.PartialTransactions] : [];
 
     /// <summary>The records keep their schema ids, but a single topic is restored without its registry.</summary>
     private IEnumerable<string> WarnOfSchemas(TopicRestoreOrder order, BackedUpMetadata metadata) =>

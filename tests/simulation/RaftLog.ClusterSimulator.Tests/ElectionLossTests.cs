@@ -322,6 +322,20 @@ public sealed class ElectionLossTests
         });
 
     [Fact]
+    public Task The_restore_of_a_deleted_topic_warns_of_partial_transactions() =>
+        SimulateAsync(async () =>
+        {
+            _hasBucket = true;
+            await RunAsync(await StartAsync(Safe, Safe, isV2: true), "a", commits: true);
+            var backup = await BackUpAsync();
+            await Cluster.Operator.TryDeleteTopicAsync(Output.Topic);
+
+            var receipt = await RestoreAsync(backup, new(Output.Topic));
+
+            Assert.Contains("cannot be listed", string.Concat(receipt.Warnings ?? []), StringComparison.Ordinal);
+        });
+
+    [Fact]
     public Task A_replacement_names_the_committed_transactions_that_it_drops() =>
         SimulateAsync(async () =>
         {
