@@ -9,7 +9,7 @@ import { whole } from '../parts/completeness';
 import { heading, Page } from '../parts/page';
 import { table } from '../parts/table';
 import { visible } from '../text/decode';
-import { bytes, count, largest } from '../text/format';
+import { bytes, count, largest, plural } from '../text/format';
 
 @customElement('rl-disks')
 export class DisksPage extends Page {
@@ -56,29 +56,24 @@ function diskCard(disk: Disk) {
     );
 }
 
-function holders(disk: Disk) {
-    if (!disk.holders?.length) return nothing;
-    const most = largest(disk.holders, (one) => one.bytes);
+function holders({ broker, holders, isFull }: Disk) {
+    if (!holders?.length) return nothing;
     return table(
         {
-            label: `Holders of broker ${disk.broker}`,
+            label: `Holders of broker ${broker}`,
             key: (one) => `${one.kind} ${one.topic}`,
-            columns: [
-                { title: 'Space held by', cell: (one) => advice(one, disk.isFull && one === disk.holders?.[0]), classes: 'fill' },
-                { title: 'Inodes', cell: (one) => count(one.files), classes: 'number' },
-                { title: 'Size', cell: (one) => meter(bytes(one.bytes), one.bytes, most), classes: 'number' },
-            ],
+            columns: [{ title: 'Space held by', cell: (one) => holder(one, isFull && one === holders[0]), classes: 'fill' }],
         },
-        disk.holders,
+        holders,
         whole,
     );
 }
 
-function advice({ description, advice, command }: DiskHolder, isOpen: boolean) {
+function holder({ description, bytes: size, files, advice, command }: DiskHolder, isOpen: boolean) {
     return html`
-        <details class="advice" ?open=${isOpen}>
-            <summary>${visible(description)}</summary>
-            <p class="quiet">${visible(advice)}</p>
+        <details class="holder" ?open=${isOpen}>
+            <summary><span>${visible(description)}</span><span>${bytes(size)}</span></summary>
+            <p class="quiet">${plural(files, 'inode')}. ${visible(advice)}</p>
             ${command ? commandLine(command) : nothing}
         </details>
     `;
