@@ -96,16 +96,11 @@ internal sealed class RestoreTopic : RestoreVerb
             var rewinds = planned is { KeepsOffsets: true }
                 ? await GroupRewinds.WatchAsync(run, partition => partition.Topic == name)
                 : null;
-
-            // The offsets of a deleted topic are hidden.
-            rewinds?.MayLackGroups |= name == topic && !replaces;
             var receipt = await WarnIfUnconfirmedAsync(run, name, offsets, SendAsync(request, planned is null));
             if (offsets is { HasCommits: true })
                 await offsets.CommitAsync(receipt.Contents?.Partitions ?? []);
-            else if (!receipt.KeepsOffsets || (name != topic && !replaces))
-                run.Terminal.WriteInfo(
-                    $"Consumer groups have no offsets in {name}. Set them with 'raftlog group seek'."
-                );
+            else
+                DescribeOffsets(run, name, receipt.KeepsOffsets && (name == topic || replaces), rewinds);
             await api.WaitForRestoreAsync(name);
             if (rewinds is not null)
                 await rewinds.ReportAsync(row, "restore");
@@ -124,6 +119,15 @@ internal sealed class RestoreTopic : RestoreVerb
 
     private string ChooseBackup(BackupApi api) =>
         api.Run.Get(_from) is { } given ? api.Choose(given, static _ => false) : api.ChooseOwnAt(api.Run.Get(_before));
+
+    /// <summary>The offsets of a deleted topic are hidden, so its rewinds cannot be watched.</summary>
+    private static void DescribeOffsets(Invocation run, string topic, bool areKept, GroupRewinds? watched)
+    {
+        if (!areKept)
+            run.Terminal.WriteInfo($"Consumer groups have no offsets in {topic}. Set them with 'raftlog group seek'.");
+        else if (watched is null)
+            GroupRewinds.WarnOfUnlisted(run, "restore");
+    }
 
     private static Task<RestoreReceipt> PostAsync(BackupApi api, string id, TopicRestoreRequest request) =>
         api.PostAsync(

@@ -18,7 +18,7 @@ internal sealed class GroupRewinds
     private GroupRewinds(Invocation run, AdminClient admin, List<GroupPosition>? before) =>
         (_run, _admin, _before) = (run, admin, before);
 
-    /// <summary>True if the listing may have silently omitted groups, such as those of an offline coordinator.</summary>
+    /// <summary>True if the listing has silently omitted the groups of a coordinator without a leader.</summary>
     internal bool MayLackGroups { get; set; }
 
     /// <summary>Reads the offsets before the operation.</summary>
@@ -51,6 +51,11 @@ internal sealed class GroupRewinds
         }
     }
 
+    internal static void WarnOfUnlisted(Invocation run, string operation) =>
+        run.Terminal.WriteLines(
+            $"Warning: some groups that the {operation} rewinds cannot be listed. Their coordinators log them."
+        );
+
     internal static List<Row> RowsOf(IEnumerable<RestoreRewind> rewinds) =>
         [
             .. rewinds.Select(static each => new Row
@@ -73,9 +78,7 @@ internal sealed class GroupRewinds
                 ReadAsync(_admin, _before.Select(static each => each.Group).Distinct(), ct)
             );
         if (after is null || MayLackGroups)
-            _run.Terminal.WriteLines(
-                $"Warning: some groups that the {operation} rewinds cannot be listed. Their coordinators log them."
-            );
+            WarnOfUnlisted(_run, operation);
         var rewinds =
             from old in _before ?? []
             join current in after ?? [] on (old.Group, old.Partition) equals (current.Group, current.Partition)

@@ -32,6 +32,18 @@ public class TopicRestoreTests
     }
 
     [Fact]
+    public async Task The_restore_of_a_deleted_topic_says_that_its_rewinds_cannot_be_listed()
+    {
+        await using var live = await LiveCluster.StartAsync(1, store: new());
+        var scene = await BackedUpAsync(live);
+        await scene.DoAsync("topic delete orders --yes");
+
+        var restored = await scene.DoAsync("topic restore orders");
+
+        Assert.Contains("rewinds cannot be listed", restored.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_trim_is_undone_in_place_and_the_groups_keep_their_offsets()
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
