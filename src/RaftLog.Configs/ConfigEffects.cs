@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RaftLog.Configs;
 
-/// <summary>Finds the limits that a topic's other configs defeat. Kafka accepts them, so they are no errors.</summary>
+/// <summary>Finds the limits that a topic's other configs disable. They are not errors, as in Kafka.</summary>
 /// <param name="valueOf">Returns a config's value after the change; null if it is not known.</param>
 public sealed class ConfigEffects(Func<string, string?> valueOf)
 {

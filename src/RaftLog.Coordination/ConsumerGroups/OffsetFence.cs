@@ -116,7 +116,7 @@ internal sealed class OffsetFence(GroupContext context)
             ? topic.Partitions.ElementAtOrDefault(key.Partition)?.Survivor?.Epoch.Value
             : null;
 
-    /// <summary>What the coordinator has learned since a group's offsets were last moved.</summary>
+    /// <summary>The state of a group's fence since its offsets were last moved.</summary>
     private sealed class FencedGroup
     {
         /// <summary>A null client id stands for a consumer's transactional producer.</summary>

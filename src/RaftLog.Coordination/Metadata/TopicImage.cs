@@ -79,8 +79,8 @@ public sealed record DeletedTopicImage
     public required ImmutableSortedSet<int> AwaitedBrokers { get; init; }
 
     /// <summary>
-    /// The partitions whose logs are quarantined instead of deleted, because a restore has replaced the topic without
-    /// having uploaded them.
+    /// The partitions whose logs are quarantined instead of deleted, because a restore has replaced the topic, and a
+    /// replica may have records that the backup lacks.
     /// </summary>
     public ImmutableArray<int> KeptPartitions { get; init; } = [];
 }

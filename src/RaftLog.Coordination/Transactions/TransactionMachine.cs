@@ -322,7 +322,7 @@ public sealed class TransactionMachine
             set => (field, HasBegunNext) = (value, HasBegunNext && value.IsCommitted);
         } = stored;
 
-        /// <summary>True if the producer has tried to begin a transaction since its last commit, in vain.</summary>
+        /// <summary>True if the producer's next transaction has waited for the markers of its last commit.</summary>
         internal bool HasBegunNext { get; private set; }
 
         /// <returns>True if this is the first waiting request.</returns>

@@ -42,7 +42,7 @@ internal sealed class PartitionSpace(Partition partition, Cleaner cleaner, long 
             };
     }
 
-    /// <summary>A dirty part that no shortage of space gets compacted counts as clean.</summary>
+    /// <summary>Dirty segments count as clean if even a low disk would not trigger their compaction.</summary>
     private Offset FindCleanEnd()
     {
         var end = partition.CompactionProgress.End;
