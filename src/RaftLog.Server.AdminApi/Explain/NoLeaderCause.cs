@@ -1,6 +1,7 @@
 using RaftLog.Admin.Health;
 using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
 using static RaftLog.Admin.Text.DisplayFormat;
 using static RaftLog.Admin.Text.Phrases;
 
@@ -105,7 +106,7 @@ internal sealed class NoLeaderCause
                 + (
                     _partition.Snapshot.Image.Backup is null
                         ? $"restart the partition empty: raftlog partition elect-leader {Phrases.ShellArgument($"{_partition.Name}")} --unclean"
-                        : $"restore the topic from its backup: raftlog topic restore {_partition.Topic.Name} --replace --accept {_partition.Name}"
+                        : $"restore the topic from its backup: {RestoreCommands.Replace(_partition.Topic.Name, _partition.Id.Partition)}"
                 )
             : $"Waiting does not help. The partition needs {Unclean}";
 

@@ -1,5 +1,6 @@
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Protocol;
 using RaftLog.Replication.Tiering;
 
@@ -20,7 +21,7 @@ internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cl
             if (stored?.EndOffset > stored?.StartOffset)
                 throw new BackupException(
                     ErrorCode.PolicyViolation,
-                    $"The replacement would empty {name}-{point.Index}, whose records are only in the previous backup. Save them with 'raftlog topic restore {name} --from {previous} --as {name}-backup', and elect the partition with --force. With --replace instead of --as, the topic's other partitions go back to that backup too."
+                    $"The replacement would empty {name}-{point.Index}, whose records are only in the previous backup. Save them with '{RestoreCommands.Save(name, previous)}', and elect the partition with --force. With --replace instead of --as, the topic's other partitions go back to that backup too."
                 );
         }
     }

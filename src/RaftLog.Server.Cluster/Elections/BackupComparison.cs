@@ -1,4 +1,5 @@
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Objects;
 
@@ -50,8 +51,8 @@ internal sealed class BackupComparison(RemoteStorage storage, MetadataImage imag
                 topic.IsInternal
                     ? $"To save them, restore backup {folder} into a scratch cluster. Then elect with --force, and copy the lost schemas with 'raftlog schema import'."
                 : folder == backup.Id
-                    ? $"Restore them instead: 'raftlog topic restore {topic.Name} --replace --accept {topic.Name}-{index}'. To elect without them, add --force."
-                : $"Save them first: 'raftlog topic restore {topic.Name} --from {folder} --as {topic.Name}-backup'. Then elect with --force.";
+                    ? $"Restore them instead: '{RestoreCommands.Replace(topic.Name, index)}'. To elect without them, add --force."
+                : $"Save them first: '{RestoreCommands.Save(topic.Name, folder)}'. Then elect with --force.";
             return $"The election would lose offsets {survivor.End} to {stored.EndOffset - 1}, which the backup has. {restore}";
         }
 

@@ -69,7 +69,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey,
                     + (
                         image.Backup is null || topic.IsInternal
                             ? ""
-                            : $"restore the backup with 'raftlog topic restore {topic.Name} --replace --accept {topic.Name}-{partition.Index}', "
+                            : $"restore the backup with '{RestoreCommands.Replace(topic.Name, partition.Index)}', "
                     )
                     + "or name the partition to discard all its records."
             );
