@@ -8,8 +8,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// Rejects a position from before a branch (ADR 0044). An offset that has been moved to a new branch advances only by a
-/// client that knows that branch, and only to a position that the partition has reached.
+/// Rejects a position from before a branch (ADR 0044). Invariant: a fenced offset advances only if the client knows the
+/// new branch, and the partition has reached the position.
 /// </summary>
 /// <remarks>The fence is stored with the offset. The clients that have passed it are known for one term.</remarks>
 internal sealed class OffsetFence(GroupContext context)
@@ -76,32 +76,45 @@ internal sealed class OffsetFence(GroupContext context)
     {
         if (!_groups.TryGetValue(key.GroupId, out var group) || FindFenced(key) is not { } stored)
             return (ErrorCode.None, false);
-        var knowsBranch =
-            isMember
-            || group.Readers.Contains((caller.ClientHost, isTransactional ? null : caller.ClientId))
-            || commit.CommittedLeaderEpoch >= ElectedEpochOf(key)
-            || context.Find<Group>(key.GroupId) is { MembersCount: > 0, IsRebalancing: false };
-
-        if (commit.CommittedOffset <= stored.Position)
+        var knowsBranch = isMember || KnowsBranch(caller, group, key, commit.CommittedLeaderEpoch, isTransactional);
+        var position = commit.CommittedOffset;
+        if (position > stored.Position)
         {
-            // A removed member may have reset its position. Without a generation, its transaction would repeat output.
-            var mayRepeat = isTransactional && !isMember && (!knowsBranch || commit.CommittedOffset < stored.Position);
-
-            // A running client repeats its position by itself, while its application may still hold an old one.
-            if (!mayRepeat)
-                return (ErrorCode.None, isMember || isTransactional || !knowsBranch);
-        }
-        else if (knowsBranch)
-        {
+            if (!knowsBranch)
+                return Reject(caller, key, ErrorCode.UnknownMemberId);
             if (!group.Ends.TryGetValue(new(key.Topic, key.Partition), out var end))
                 return (ErrorCode.CoordinatorLoadInProgress, true);
-            if (commit.CommittedOffset <= end)
-                return (ErrorCode.None, false);
+
+            // UNKNOWN_MEMBER_ID makes a producer abort its transaction, but would make a member rejoin at every commit.
+            return position <= end
+                ? (ErrorCode.None, false)
+                : Reject(caller, key, isTransactional ? ErrorCode.UnknownMemberId : ErrorCode.OffsetOutOfRange);
         }
 
-        // UNKNOWN_MEMBER_ID makes a producer abort its transaction, but would make a member rejoin at every commit.
+        // A removed member may have reset its position. Without a generation, its transaction would repeat output.
+        if (isTransactional && !isMember && (!knowsBranch || position < stored.Position))
+            return Reject(caller, key, ErrorCode.UnknownMemberId);
+
+        // A running client repeats its position by itself, while its application may still hold an old one.
+        return (ErrorCode.None, isMember || isTransactional || !knowsBranch);
+    }
+
+    /// <summary>True if a client that commits without a generation has seen the group since the branch.</summary>
+    private bool KnowsBranch(
+        in GroupCaller caller,
+        FencedGroup group,
+        OffsetKey key,
+        int leaderEpoch,
+        bool isTransactional
+    ) =>
+        group.Readers.Contains((caller.ClientHost, isTransactional ? null : caller.ClientId))
+        || leaderEpoch >= ElectedEpochOf(key)
+        || context.Find<Group>(key.GroupId) is { MembersCount: > 0, IsRebalancing: false };
+
+    private (ErrorCode Error, bool IsFenced) Reject(in GroupCaller caller, OffsetKey key, ErrorCode error)
+    {
         context.Observer.CommitFenced(key.GroupId, new(key.Topic, key.Partition), caller.ClientId);
-        return (knowsBranch && !isTransactional ? ErrorCode.OffsetOutOfRange : ErrorCode.UnknownMemberId, true);
+        return (error, true);
     }
 
     private CommittedOffset? FindFenced(OffsetKey key) =>
