@@ -3,6 +3,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
+using RaftLog.Replication.Reading;
 using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.Cluster;
@@ -18,20 +19,40 @@ namespace RaftLog.Server.Cluster;
 /// response  count x offset : int64, -1 if the broker is not the leader or does not know the value yet
 /// </code>
 /// </remarks>
-internal sealed class LeaderOffsetFetcher(
-    IClusterMetadata cluster,
-    IPartitionLookup partitions,
-    IPeerCalls peers,
-    PeerCallKind kind = PeerCallKind.ReadPartitionEnds
-)
+internal sealed class LeaderOffsetFetcher(IClusterMetadata cluster, IPartitionLookup partitions, IPeerCalls peers)
 {
     private const int RowBytes = 20;
 
+    private static readonly Query Ends = new(PeerCallKind.ReadPartitionEnds, static status => status.HighWatermark);
+
+    private static readonly Query Starts = new(PeerCallKind.ReadPartitionStarts, static status =>
+        status.LogStartOffset
+    );
+
     /// <summary>
-    /// Returns the partitions' offsets. Omits any that are unknown or did not arrive before
+    /// Returns the high watermarks. Omits any that are unknown or did not arrive before
     /// <paramref name="cancellationToken"/> was cancelled.
     /// </summary>
-    internal async Task<IReadOnlyDictionary<TopicPartition, long>> FindAsync(
+    internal Task<IReadOnlyDictionary<TopicPartition, long>> FindAsync(
+        IReadOnlyCollection<TopicPartition> requested,
+        CancellationToken cancellationToken
+    ) => FindAsync(Ends, requested, cancellationToken);
+
+    /// <summary>Returns the log start offsets, with the same omissions.</summary>
+    internal Task<IReadOnlyDictionary<TopicPartition, long>> FindStartsAsync(
+        IReadOnlyCollection<TopicPartition> requested,
+        CancellationToken cancellationToken
+    ) => FindAsync(Starts, requested, cancellationToken);
+
+    /// <summary>Serves the calls of other brokers.</summary>
+    internal void Register(PeerCallDispatcher calls)
+    {
+        foreach (var query in (Query[])[Ends, Starts])
+            calls.Register(query.Kind, (_, request, _) => ValueTask.FromResult(Handle(query, request)));
+    }
+
+    private async Task<IReadOnlyDictionary<TopicPartition, long>> FindAsync(
+        Query query,
         IReadOnlyCollection<TopicPartition> requested,
         CancellationToken cancellationToken
     )
@@ -44,7 +65,7 @@ internal sealed class LeaderOffsetFetcher(
             if (!image.TryGetTopic(name.Topic, out var topic) || (uint)name.Partition >= (uint)topic.Partitions.Length)
                 continue;
             var group = topic.GroupOf(name.Partition);
-            if (LocalOffset(group) is var end and >= 0)
+            if (LocalOffset(query, group) is var end and >= 0)
                 ends[name] = end;
             else if (
                 LeaderOf(topic.Partitions[name.Partition], group) is { IsNone: false } leader
@@ -54,7 +75,7 @@ internal sealed class LeaderOffsetFetcher(
         }
 
         var responses = await Task.WhenAll(
-            byRemoteLeader.Select(ofLeader => CallAsync(ofLeader.Key, ofLeader.Value, cancellationToken))
+            byRemoteLeader.Select(ofLeader => CallAsync(query, ofLeader.Key, ofLeader.Value, cancellationToken))
         );
         foreach (var (name, end) in responses.SelectMany(static rows => rows))
             ends[name] = end;
@@ -68,23 +89,18 @@ internal sealed class LeaderOffsetFetcher(
         }
     }
 
-    /// <summary>Handles the <see cref="PeerCall"/> from another broker.</summary>
-    internal ValueTask<ReadOnlyMemory<byte>> HandleAsync(
-        PeerIdentity from,
-        ReadOnlyMemory<byte> request,
-        CancellationToken cancellationToken
-    )
+    private ReadOnlyMemory<byte> Handle(Query query, ReadOnlyMemory<byte> request)
     {
         var reader = new KafkaReader(request);
         var count = reader.Remaining >= sizeof(int) ? reader.ReadInt32() : -1;
         if (count < 0 || reader.Remaining != (long)count * RowBytes)
-            throw new InvalidDataException("Malformed high watermark request.");
+            throw new InvalidDataException("Malformed offset request.");
         var output = new ArrayBufferWriter<byte>(Math.Max(1, count * sizeof(long)));
         var writer = new KafkaWriter(output);
         for (var i = 0; i < count; i++)
-            writer.WriteInt64(LocalOffset(new RaftGroupId(reader.ReadUuid(), reader.ReadInt32())));
+            writer.WriteInt64(LocalOffset(query, new RaftGroupId(reader.ReadUuid(), reader.ReadInt32())));
         writer.Complete();
-        return ValueTask.FromResult(output.WrittenMemory);
+        return output.WrittenMemory;
     }
 
     private static ReadOnlyMemory<byte> Write(List<(TopicPartition Name, RaftGroupId Group)> rows)
@@ -102,9 +118,9 @@ internal sealed class LeaderOffsetFetcher(
         return output.WrittenMemory;
     }
 
-    private long LocalOffset(RaftGroupId group) =>
+    private long LocalOffset(Query query, RaftGroupId group) =>
         partitions.TryGet(group, out var partition) && partition.Status is { CanServe: true } status
-            ? (kind == PeerCallKind.ReadPartitionStarts ? status.LogStartOffset : status.HighWatermark).Value
+            ? query.Select(status).Value
             : -1;
 
     /// <summary>
@@ -118,6 +134,7 @@ internal sealed class LeaderOffsetFetcher(
             : reported.Leader;
 
     private async Task<List<(TopicPartition Name, long End)>> CallAsync(
+        Query query,
         NodeId leader,
         List<(TopicPartition Name, RaftGroupId Group)> rows,
         CancellationToken cancellationToken
@@ -125,7 +142,7 @@ internal sealed class LeaderOffsetFetcher(
     {
         try
         {
-            var response = await peers.CallAsync(leader, (byte)kind, Write(rows), cancellationToken);
+            var response = await peers.CallAsync(leader, (byte)query.Kind, Write(rows), cancellationToken);
             return response.Length == rows.Count * sizeof(long) ? Read(response, rows) : [];
         }
         catch (Exception e) when (e is PeerCallException or OperationCanceledException)
@@ -151,4 +168,6 @@ internal sealed class LeaderOffsetFetcher(
 
         return ends;
     }
+
+    private sealed record Query(PeerCallKind Kind, Func<PartitionStatus, Offset> Select);
 }

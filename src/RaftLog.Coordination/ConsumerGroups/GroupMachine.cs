@@ -331,6 +331,10 @@ public sealed class GroupMachine
         return decision;
     }
 
+    /// <summary>True if a mirror or a branch has chosen the offset, and no consumer has advanced it since.</summary>
+    public bool HasRecoveredOffset(string groupId, TopicPartition partition) =>
+        _offsets.IsRecovered(groupId, partition.Topic, partition.Partition);
+
     /// <summary>Lists the copied offsets. The response has each group's partitions.</summary>
     public GroupDecision DecideListMirroredOffsets(IRequestHandle handle)
     {

@@ -123,6 +123,11 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         context.Decision.Respond(caller.Handle, response);
     }
 
+    /// <summary>An offset whose move is not stored yet counts too.</summary>
+    internal bool IsRecovered(string groupId, string topic, int partition) =>
+        context.Offsets.Find(groupId, topic, partition) is { } stored
+        && (stored.IsMirrored || stored.IsFenced || Usable(topic, partition, stored)?.Branch != stored.Branch);
+
     internal void DecideDelete(in GroupCaller caller, OffsetDeleteRequest request)
     {
         var response = new OffsetDeleteResponse

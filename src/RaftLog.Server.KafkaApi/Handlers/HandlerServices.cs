@@ -30,6 +30,8 @@ internal sealed record HandlerServices
 
     public Leadership Leadership => new(Cluster, Partitions);
 
+    public LeaderOffsetFetcher LeaderOffsets => new(Cluster, Partitions, Peers);
+
     /// <summary>Calls other brokers. By default there are none.</summary>
     public IPeerCalls Peers { get; init; } = new NoPeerCalls();
 

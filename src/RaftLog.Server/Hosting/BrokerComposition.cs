@@ -111,7 +111,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var shares = new ShareStateService(coordinators, _groups, node.Host.SuspectLocks, node.PeerCalls, node.Time);
         shares.Register(node.Calls);
         metrics.Shares.ReadFrom(() => ShareSamples.Of(node.Partitions, node.Calendar.GetUtcNow()));
-        node.Calls.Register(PeerCallKind.ReadPartitionEnds, highWatermarks.HandleAsync);
+        highWatermarks.Register(node.Calls);
         metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, highWatermarks));
         var handlers = Tuning.Handlers(
             CreateHandlerServices(node, member, coordinators, _groups, _transactions, shares, metrics, loggers)
@@ -206,13 +206,6 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var (cluster, time) = (member.Metadata, node.Time);
         var transfers = new LeadershipTransfers(cluster.SelfId, node.Partitions, node.PeerCalls, time);
         node.Calls.Register(PeerCallKind.TransferLeadership, transfers.HandleAsync);
-        var logStarts = new LeaderOffsetFetcher(
-            cluster,
-            node.Partitions,
-            node.PeerCalls,
-            PeerCallKind.ReadPartitionStarts
-        );
-        node.Calls.Register(PeerCallKind.ReadPartitionStarts, logStarts.HandleAsync);
         var internalProducer = ServeInternalProducer(node, cluster, shares);
         var audit = CreateAudit(node, cluster, internalProducer, metrics, loggers);
         var authorizer = new AuditingAuthorizer(AuthorizerOf(node, cluster, metrics, loggers), audit);

@@ -285,6 +285,24 @@ public sealed class ElectionLossTests
         });
 
     [Fact]
+    public Task An_offset_that_a_restore_has_rewound_follows_a_later_trim() =>
+        SimulateAsync(async () =>
+        {
+            _hasBucket = true;
+            await StartAsync(Safe, Safe, isV2: true);
+            await Cluster.ProduceAsync(Output.Topic);
+            var backup = await BackUpAsync();
+            var beforeMs = Clock.GetUtcNow().ToUnixTimeMilliseconds();
+            await Cluster.Operator.CommitAsync("g", Output, await Cluster.ProduceAsync(Output.Topic, "lost") + 1);
+            await RestoreAsync(backup, new(Output.Topic, Before: beforeMs, Replace: true));
+
+            var end = await Cluster.ProduceAsync(Output.Topic, "expired") + 1;
+            await Cluster.Operator.TrimAsync(Output, end);
+
+            Assert.Equal(end, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+        });
+
+    [Fact]
     public Task A_forced_election_leaves_the_lost_records_in_the_backup() =>
         SimulateAsync(async () =>
         {

@@ -58,7 +58,7 @@ public sealed class StandbyTests
             await standby.StartAsync(4);
 
             var problems = await promotion;
-            Assert.Equal(LogStart, (await standby.Operator.FetchOffsetAsync(Group, Orders)).CommittedOffset);
+            Assert.Equal(LogStart, await standby.Operator.ListOffsetAsync(Group, Orders));
             Assert.DoesNotContain("offsetsNotRaised", problems);
         });
 
@@ -87,7 +87,23 @@ public sealed class StandbyTests
 
             Assert.Empty(await ApplyAsync(standby, "promote", Force));
 
-            Assert.Equal(LogStart, (await standby.Operator.FetchOffsetAsync(Group, Orders)).CommittedOffset);
+            Assert.Equal(LogStart, await standby.Operator.ListOffsetAsync(Group, Orders));
+        });
+
+    [Fact]
+    public Task A_copied_offset_follows_a_trim_that_the_promotion_has_missed_until_a_client_commits() =>
+        SimulateAsync(async () =>
+        {
+            var (primary, standby) = await StartMirrorAsync();
+            primary.Kill(1);
+            await ApplyAsync(standby, "promote", Force);
+            var end = await standby.ProduceAsync(Orders.Topic);
+            await standby.Operator.TrimAsync(Orders, end);
+
+            Assert.Equal(end, (await standby.Operator.FetchOffsetAsync(Group, Orders)).CommittedOffset);
+
+            await standby.Operator.CommitAsync(Group, Orders, 0);
+            Assert.Equal(0, (await standby.Operator.FetchOffsetAsync(Group, Orders)).CommittedOffset);
         });
 
     /// <summary>Lets the source's log start overtake the copy, and kills a topic's only replica, broker 4.</summary>

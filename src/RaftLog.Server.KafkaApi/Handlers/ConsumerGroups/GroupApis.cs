@@ -80,7 +80,12 @@ internal static class GroupApis
             Concurrent(
                 ApiKey.OffsetFetch,
                 new OffsetFetchForwarder(
-                    new OffsetFetchHandler(authorizer, cluster, groups, new(services)),
+                    new OffsetFetchHandler(
+                        authorizer,
+                        cluster,
+                        groups,
+                        new(cluster, groups, services.LeaderOffsets, services.Time)
+                    ),
                     cluster,
                     services.Leadership,
                     groups,

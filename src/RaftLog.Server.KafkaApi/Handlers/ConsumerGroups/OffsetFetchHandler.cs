@@ -1,4 +1,5 @@
 using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
@@ -30,15 +31,16 @@ internal sealed class OffsetFetchHandler(
     protected override void Handle(RequestContext context, OffsetFetchRequest request)
     {
         var requested = GroupsOf(context, request);
+        var candidates = new HashSet<TopicPartition>?[requested.Count];
         var fanOut = new GroupFanOut<OffsetFetchResponse.Group>(coordinator, context, requested.Count, rows =>
         {
-            if (requested.Exists(outdated.MayExist))
-                _ = RaiseAndRespondAsync(context, request, rows);
+            if (Array.Exists(candidates, static each => each is not null))
+                _ = RaiseAndRespondAsync(context, request, rows, candidates);
             else
                 Respond(context, request, rows);
         });
         for (var i = 0; i < requested.Count; i++)
-            AddGroup(context, fanOut, i, requested[i], request.RequireStable);
+            AddGroup(context, fanOut, i, requested[i], request.RequireStable, candidates);
         fanOut.Start();
     }
 
@@ -137,11 +139,11 @@ internal sealed class OffsetFetchHandler(
     private async Task RaiseAndRespondAsync(
         RequestContext context,
         OffsetFetchRequest request,
-        OffsetFetchResponse.Group[] rows
+        OffsetFetchResponse.Group[] rows,
+        HashSet<TopicPartition>?[] candidates
     )
     {
-        var requested = GroupsOf(context, request);
-        await outdated.RaiseAsync(rows.Where((_, index) => outdated.MayExist(requested[index])));
+        await Task.WhenAll(rows.Zip(candidates, outdated.RaiseAsync));
         Respond(context, request, rows);
     }
 
@@ -150,7 +152,8 @@ internal sealed class OffsetFetchHandler(
         GroupFanOut<OffsetFetchResponse.Group> fanOut,
         int index,
         OffsetFetchRequest.Group group,
-        bool requireStable
+        bool requireStable,
+        HashSet<TopicPartition>?[] candidates
     )
     {
         if (!authorizer.AllowsGroup(context, AclOperation.Describe, group.GroupId))
@@ -171,7 +174,11 @@ internal sealed class OffsetFetchHandler(
         fanOut.AddCall(
             index,
             group.GroupId,
-            (machine, caller) => machine.DecideOffsetFetch(caller, accepted, requireStable),
+            (machine, caller) =>
+            {
+                candidates[index] = outdated.Find(machine, accepted);
+                return machine.DecideOffsetFetch(caller, accepted, requireStable);
+            },
             error => Failed(group, error),
             row => Finish(context, image, group, rejected, row)
         );

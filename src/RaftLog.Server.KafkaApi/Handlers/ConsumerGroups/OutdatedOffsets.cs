@@ -1,49 +1,64 @@
+using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
-using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.CoordinatorRuntime.Groups;
 
 namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>
-/// Raises fetched offsets to their partitions' log starts, once the coordinator has had an unclean election (ADR 0044).
-/// The surviving commit can be older than the retention, and <c>auto.offset.reset</c> would then skip records.
+/// Gives a consumer at least the log start offset, if a recovery has chosen its offset (ADR 0044). Such an offset can
+/// be older than the retention, and <c>auto.offset.reset</c> would then skip the group's backlog.
 /// </summary>
-internal sealed class OutdatedOffsets(HandlerServices services)
+internal sealed class OutdatedOffsets(
+    IClusterMetadata cluster,
+    GroupCoordinator groups,
+    LeaderOffsetFetcher leaders,
+    TimeProvider time
+)
 {
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly LeaderOffsetFetcher _logStarts = new(
-        services.Cluster,
-        services.Partitions,
-        services.Peers,
-        PeerCallKind.ReadPartitionStarts
-    );
+    /// <summary>
+    /// Returns the partitions whose offsets may be outdated. A request of all topics has none, because it lists the
+    /// stored offsets for an admin tool. Runs in the coordinator's loop.
+    /// </summary>
+    internal HashSet<TopicPartition>? Find(GroupMachine machine, OffsetFetchRequest.Group request)
+    {
+        HashSet<TopicPartition>? found = null;
+        var wasElected =
+            groups.TryLocate(request.GroupId, out var coordinator)
+            && cluster.Image.TryGetPartition(coordinator, out var state)
+            && state.Survivor is not null;
+        foreach (var topic in request.Topics ?? [])
+        {
+            foreach (var index in topic.PartitionIndexes)
+            {
+                if (wasElected || machine.HasRecoveredOffset(request.GroupId, new(topic.Name, index)))
+                    (found ??= []).Add(new(topic.Name, index));
+            }
+        }
 
-    /// <summary>False for a request of all topics, which lists the stored offsets for an admin tool.</summary>
-    internal bool MayExist(OffsetFetchRequest.Group request) =>
-        request.Topics is not null
-        && services.Groups.TryLocate(request.GroupId, out var coordinator)
-        && services.Cluster.Image.TryGetPartition(coordinator, out var partition)
-        && partition.Survivor is not null;
+        return found;
+    }
 
     /// <summary>Leaves the offset of a partition whose leader does not respond. Never throws.</summary>
-    internal async Task RaiseAsync(IEnumerable<OffsetFetchResponse.Group> groups)
+    internal async Task RaiseAsync(OffsetFetchResponse.Group response, HashSet<TopicPartition>? partitions)
     {
         var offsets = (
-            from each in groups
-            from topic in each.Topics
+            from topic in response.Topics
             from row in topic.Partitions
-            where row.CommittedOffset >= 0
-            select (Name: new TopicPartition(topic.Name, row.PartitionIndex), Row: row)
+            let name = new TopicPartition(topic.Name, row.PartitionIndex)
+            where row.CommittedOffset >= 0 && partitions?.Contains(name) == true
+            select (Name: name, Row: row)
         ).ToList();
-        using var timeout = new CancellationTokenSource(LookupTimeout, services.Time);
-        var starts = await _logStarts.FindAsync([.. offsets.Select(static each => each.Name)], timeout.Token);
-        foreach (
-            var (name, row) in offsets.Where(each => each.Row.CommittedOffset < starts.GetValueOrDefault(each.Name))
-        )
+        using var timeout = new CancellationTokenSource(LookupTimeout, time);
+        var starts = await leaders.FindStartsAsync([.. offsets.Select(static each => each.Name)], timeout.Token);
+        foreach (var (name, row) in offsets)
         {
+            if (row.CommittedOffset >= starts.GetValueOrDefault(name))
+                continue;
             (row.CommittedOffset, row.CommittedLeaderEpoch) = (starts[name], -1);
             row.Metadata = FinishedLetters.RewindMetadata(row.Metadata ?? "");
         }

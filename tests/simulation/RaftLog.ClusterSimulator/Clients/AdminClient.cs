@@ -132,6 +132,16 @@ internal sealed partial class AdminClient(KafkaClient client)
             .Partitions[0];
     }
 
+    /// <summary>Lists a group's offsets as an admin tool does, which shows them as they are stored.</summary>
+    internal async Task<long> ListOffsetAsync(string group, TopicPartition partition)
+    {
+        var request = new OffsetFetchRequest { GroupId = group, Topics = null };
+        return (await client.CallAsync<OffsetFetchResponse>(Coordinator.OfGroup(group), request, 7))
+            .Topics.Single(topic => topic.Name == partition.Topic)
+            .Partitions.Single(row => row.PartitionIndex == partition.Partition)
+            .CommittedOffset;
+    }
+
     internal async Task<long> FetchQueueStartAsync(string group, TopicPartition partition)
     {
         var request = new DescribeShareGroupOffsetsRequest
