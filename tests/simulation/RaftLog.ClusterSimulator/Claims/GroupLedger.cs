@@ -11,18 +11,31 @@ internal sealed class GroupLedger(World world, Losses losses)
     private readonly HashSet<(string Group, string Value)> _delivered = [];
     private readonly HashSet<(string Group, string Value)> _lostOutputs = [];
     private readonly List<Fetch> _fetches = [];
+    private readonly List<KeptPosition> _kept = [];
 
     internal void Delivered(string group, List<Record> records) =>
         records.ForEach(record => _delivered.Add((group, record.Value)));
 
     /// <summary>Returns the records that the group has not received yet.</summary>
     internal IEnumerable<Record> Undelivered(string group, IEnumerable<Record> records) =>
-        records.Where(record => !_delivered.Contains((group, record.Value)));
+        records.Where(record => !_delivered.Contains((group, record.Value)) && !WasSkipped(group, record));
+
+    /// <summary>
+    /// Notes the commit of a position that an application has kept. No broker can reject a lost position once new
+    /// records have reached it, so the group may skip those records (docs/known-issues.md).
+    /// </summary>
+    internal KeptPosition MaySkip(string group, TopicPartition partition, long position)
+    {
+        _kept.Add(new(group, partition, position));
+        return _kept[^1];
+    }
 
     /// <summary>Notes that the outputs of everything that a group has received so far may be lost.</summary>
     internal void LoseOutputs(string group) => _lostOutputs.UnionWith(_delivered.Where(each => each.Group == group));
 
-    internal bool MayLackOutput(string group, Record input) => _lostOutputs.Contains((group, input.Value));
+    internal bool MayLackOutput(string group, Record input) =>
+        _lostOutputs.Contains((group, input.Value))
+        || (!_delivered.Contains((group, input.Value)) && WasSkipped(group, input));
 
     internal Commit Committing(string group, TopicPartition partition, long offset)
     {
@@ -67,6 +80,20 @@ internal sealed class GroupLedger(World world, Losses losses)
                 "AcknowledgedCommitsSurvive",
                 $"{fetch.Group} committed {latest.Offset} for {fetch.Partition}, and fetched {fetch.Offset} at {fetch.At.TotalSeconds:F4}"
             );
+    }
+
+    private bool WasSkipped(string group, Record record) =>
+        losses.Of(record.Partition).Any(loss => loss.From <= record.Offset)
+        && _kept.Exists(kept =>
+            !kept.IsWithdrawn
+            && (kept.Group, kept.Partition) == (group, record.Partition)
+            && record.Offset < kept.Position
+        );
+
+    internal sealed record KeptPosition(string Group, TopicPartition Partition, long Position)
+    {
+        /// <summary>Set if the broker has rejected the commit, or had to.</summary>
+        internal bool IsWithdrawn { get; set; }
     }
 
     private sealed record Fetch(string Group, TopicPartition Partition, long Offset, TimeSpan SentAt, TimeSpan At);

@@ -14,4 +14,10 @@ internal enum Habits
     /// and reads nothing.
     /// </summary>
     NeverRetriesOffsetFetch = 2,
+
+    /// <summary>
+    /// Like an application with a map of processed offsets: after it has rejoined, it commits the positions that it had
+    /// before, and then restarts its poll loop.
+    /// </summary>
+    KeepsPositions = 4,
 }

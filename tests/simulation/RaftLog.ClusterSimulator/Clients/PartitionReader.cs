@@ -13,6 +13,9 @@ internal sealed class PartitionReader(KafkaClient client, TopicPartition partiti
 
     internal TopicPartition Partition => partition;
 
+    /// <summary>The position with which the reader was created.</summary>
+    internal long Start { get; } = position;
+
     /// <summary>The offset of the next record.</summary>
     internal long Position { get; private set; } = position;
 

@@ -9,8 +9,13 @@ internal sealed class PlainConsumer(GroupMember member, IdempotentProducer? outp
 {
     private const double CommitChance = 0.3;
 
+    /// <summary>The readers of the previous poll.</summary>
+    private IReadOnlyList<PartitionReader> _previous = [];
+
     protected override async Task<bool> ProcessAsync(List<Record> records, IReadOnlyList<PartitionReader> readers)
     {
+        if (Habits.HasFlag(Habits.KeepsPositions) && await TryCommitKeptAsync(readers))
+            return false;
         if (output is not null && records.Count > 0)
             await output.WriteOutputsAsync(records);
         Ledger.Groups.Delivered(Member.Group, records);
@@ -22,10 +27,38 @@ internal sealed class PlainConsumer(GroupMember member, IdempotentProducer? outp
 
     protected override Task RevokeAsync(IReadOnlyList<PartitionReader> readers) => CommitAsync(readers);
 
-    private async Task CommitAsync(IReadOnlyList<PartitionReader> readers)
+    private async Task<bool> TryCommitKeptAsync(IReadOnlyList<PartitionReader> readers)
+    {
+        // A group without an offset has no fence.
+        var kept = _previous
+            .Where(old =>
+                readers.Any(now => now.Partition == old.Partition && now.Start >= 0 && now.Position < old.Position)
+            )
+            .ToList();
+        _previous = kept.Count > 0 ? [] : readers;
+        foreach (var reader in kept)
+        {
+            Client.World.Count("kept position", $"{Client.Name} {reader.Partition} at {reader.Position}");
+            var excuse = Ledger.Groups.MaySkip(Member.Group, reader.Partition, reader.Position);
+            var error = await CommitAsync([reader]);
+            if (error is ErrorCode.OffsetOutOfRange || (error is ErrorCode.None && await IsBeyondEndAsync(reader)))
+                excuse.IsWithdrawn = true;
+        }
+
+        return kept.Count > 0;
+    }
+
+    private async Task<bool> IsBeyondEndAsync(PartitionReader kept)
+    {
+        var end = new PartitionReader(Client, kept.Partition, PartitionReader.Latest) { ReadsCommitted = false };
+        await end.PollAsync();
+        return end.Position >= 0 && end.Position < kept.Position;
+    }
+
+    private async Task<ErrorCode> CommitAsync(IReadOnlyList<PartitionReader> readers)
     {
         if (Member.HasNoIdentity && !Habits.HasFlag(Habits.CommitsAfterRemoval))
-            return;
+            return ErrorCode.UnknownMemberId;
         var offsets = readers.Select(static reader => new OffsetCommitRequest.Partition
         {
             PartitionIndex = reader.Partition.Partition,
@@ -42,5 +75,6 @@ internal sealed class PlainConsumer(GroupMember member, IdempotentProducer? outp
         var response = await Client.SendAsync<OffsetCommitResponse>(Member.Coordinator, request, 9);
         if (response.Error() == ErrorCode.None)
             commits.ForEach(commit => commit.AcknowledgedAt = Client.World.Now);
+        return response.Error();
     }
 }

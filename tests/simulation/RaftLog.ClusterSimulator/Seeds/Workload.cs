@@ -43,11 +43,7 @@ internal sealed class Workload(Func<SimulatedCluster> cluster, Swarm swarm, Ledg
 
         foreach (var application in swarm.Applications)
         {
-            for (
-                var instances = application >= Application.Redrive ? 1 : 1 + _world.Random.Next(2);
-                instances > 0;
-                instances--
-            )
+            for (var instances = IsSingle(application) ? 1 : 1 + _world.Random.Next(2); instances > 0; instances--)
             {
                 var (transactionalId, isModern) = ($"{application}-{instances}", _world.Random.Chance(0.5));
                 Add(application, client =>
@@ -73,6 +69,14 @@ internal sealed class Workload(Func<SimulatedCluster> cluster, Swarm swarm, Ledg
                     await _world.DelayAsync(_world.RandomTime(0, 2000));
                     program.Resume();
                 })
+        );
+
+    /// <summary>Another member's commit would lift the fence that rejects a kept position.</summary>
+    private bool IsSingle(Application application) =>
+        application >= Application.Redrive
+        || (
+            swarm.Habits.HasFlag(Habits.KeepsPositions)
+            && application is Application.ClassicGroup or Application.ConsumerGroup
         );
 
     private void Add(Application? application, Func<KafkaClient, Task> run)
