@@ -118,7 +118,11 @@ public class Level8RestoreTests
                 await scene.DoAsync("produce orders --partition 0", "unprocessed\n");
                 if (!isCurrent)
                     await CommitAsync(scene, (2, ""), (2, ""), (2, ""));
-                await (isCurrent ? BackupTests.BackUpAsync(scene) : UploadAsync(scene, scene.Orders));
+
+                // A backup uploads the offsets and the records concurrently, so the records must come first.
+                await UploadAsync(scene, scene.Orders);
+                if (isCurrent)
+                    await BackupTests.BackUpAsync(scene);
             },
             Level
         );
