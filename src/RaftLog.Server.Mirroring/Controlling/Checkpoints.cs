@@ -31,10 +31,6 @@ internal sealed class Checkpoints(string mirror, ICheckpointSource source, IChec
     internal long? CompleteAtMs =>
         (_appliedAtMs, target.SchemasCopiedAtMs) is ({ } applied, { } schemas) ? Math.Min(applied, schemas) : null;
 
-    /// <summary>The ends of the last checkpoint whose positions were stored. Any thread may read them.</summary>
-    internal IReadOnlyDictionary<TopicPartition, long> AppliedEnds { get; private set; } =
-        new Dictionary<TopicPartition, long>();
-
     /// <summary>The number of groups whose positions were last copied; null before the first copy.</summary>
     internal int? Groups { get; private set; }
 
@@ -176,7 +172,7 @@ internal sealed class Checkpoints(string mirror, ICheckpointSource source, IChec
             return;
         _writeProblems = await ApplyAsync(target, checkpoint, reports, ct);
         var failed = _writeProblems.SelectMany(static each => each.Resources).ToHashSet();
-        (_pending, GroupsReadAtMs, AppliedEnds) = (null, checkpoint.ReadAtMs, checkpoint.Ends.Known);
+        (_pending, GroupsReadAtMs) = (null, checkpoint.ReadAtMs);
         Groups = checkpoint.Positions.Groups.Count(each => !failed.Contains(each.Id));
         if (HasAllPositions(checkpoint, _writeProblems))
             _appliedAtMs = checkpoint.ReadAtMs;

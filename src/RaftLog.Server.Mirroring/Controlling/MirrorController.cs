@@ -127,14 +127,11 @@ internal sealed class MirrorController(
         CancellationToken ct
     )
     {
-        var raiser = new OffsetRaiser(source, topics, IsNew, calls, services);
+        var raiser = new OffsetRaiser(source, topics, addsMissing: isForced, calls, services);
         var unconfirmed = await raiser.RunAsync(isForced ? LeaderTimeout : TimeSpan.Zero, ct);
         return isForced && unconfirmed.Count > 0
             ? [Problems.OffsetsNotRaised.For(unconfirmed.Select(static each => $"{each}"))]
             : [];
-
-        bool IsNew(TopicPartition name) =>
-            isForced && sources.GetValueOrDefault(source)?.HadRecordsAtCheckpoint(name) != true;
     }
 
     private List<string> TopicsOf(string source, IReadOnlyList<string> patterns) =>

@@ -10,11 +10,11 @@ namespace RaftLog.Server.Mirroring.Controlling;
 /// </summary>
 /// <param name="source">The mirror's source.</param>
 /// <param name="topics">The topics of the promotion.</param>
-/// <param name="isNew">Selects the partitions in which a missing offset is added.</param>
+/// <param name="addsMissing">True to give a group an offset in each partition of its topics.</param>
 internal sealed class OffsetRaiser(
     string source,
     List<TopicImage> topics,
-    Predicate<TopicPartition> isNew,
+    bool addsMissing,
     MirrorCalls calls,
     MirrorServices services
 )
@@ -57,7 +57,7 @@ internal sealed class OffsetRaiser(
         ];
         var unconfirmed = starts.Select(NameOf).Except(reported.Keys).ToList();
         var trimmed = reported.Values.Where(static each => each.Offset > 0).ToList();
-        var added = starts.FindAll(each => isNew(NameOf(each)));
+        var added = addsMissing ? starts : [];
         if (trimmed.Count + added.Count == 0)
             return unconfirmed;
         var (coordinators, _) = await calls.BroadcastAsync(

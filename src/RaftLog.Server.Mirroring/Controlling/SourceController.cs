@@ -136,9 +136,6 @@ internal sealed class SourceController(
         }
     }
 
-    /// <summary>False also if this controller has applied no checkpoint.</summary>
-    internal bool HadRecordsAtCheckpoint(TopicPartition name) => _checkpoints?.AppliedEnds.GetValueOrDefault(name) > 0;
-
     public void Dispose()
     {
         _turn.Dispose();

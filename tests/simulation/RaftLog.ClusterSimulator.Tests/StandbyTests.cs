@@ -106,6 +106,18 @@ public sealed class StandbyTests
             Assert.Equal(0, (await standby.Operator.FetchOffsetAsync(Group, Orders)).CommittedOffset);
         });
 
+    [Fact]
+    public Task A_forced_promotion_gives_a_group_an_offset_in_a_partition_in_which_it_had_never_committed() =>
+        SimulateAsync(async () =>
+        {
+            var (primary, standby) = await StartMirrorAsync(partitions: 2);
+            primary.Kill(1);
+
+            await ApplyAsync(standby, "promote", Force);
+
+            Assert.Equal(0, (await standby.Operator.FetchOffsetAsync(Group, Orders)).CommittedOffset);
+        });
+
     /// <summary>Lets the source's log start overtake the copy, and kills a topic's only replica, broker 4.</summary>
     private static async Task<ScenarioCluster> TrimEarlyAndKillLeaderAsync(string topic)
     {
@@ -128,15 +140,16 @@ public sealed class StandbyTests
         return standby;
     }
 
-    /// <summary>Completes at the first checkpoint, which has one record, and the group's offset 0.</summary>
+    /// <summary>Completes at the first checkpoint, which has one record, and offset 0 in the last partition.</summary>
     private static async Task<(ScenarioCluster Primary, ScenarioCluster Standby)> StartMirrorAsync(
-        int formatLevel = ClusterFeatures.FormatLevelMax
+        int formatLevel = ClusterFeatures.FormatLevelMax,
+        int partitions = 1
     )
     {
         var primary = await ScenarioCluster.FormedAsync(1);
-        await primary.Operator.CreateTopicAsync(Orders.Topic, partitions: 1, replicas: 1);
+        await primary.Operator.CreateTopicAsync(Orders.Topic, partitions, replicas: 1);
         await primary.ProduceAsync(Orders.Topic);
-        await primary.Operator.CommitAsync(Group, Orders, 0);
+        await primary.Operator.CommitAsync(Group, new(Orders.Topic, partitions - 1), 0);
         var standby = new ScenarioCluster(3, source: primary) { FormatLevelMax = formatLevel };
         await Task.WhenAll(
             Enumerable
