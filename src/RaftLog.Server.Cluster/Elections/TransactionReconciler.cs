@@ -43,8 +43,10 @@ internal sealed class TransactionReconciler(
         while (cluster.Image.TryGetTopic(TopicNames.TransactionState, out var topic))
         {
             var missing = topic.Partitions.Where(each => !responses.ContainsKey(each.Index));
+
+            // A standalone broker reports no leader to the metadata.
             var leaders = missing
-                .Select(static each => each.Leader)
+                .Select(each => each.Leader.IsNone ? cluster.SelfId : each.Leader)
                 .Distinct()
                 .Where(id => cluster.Image.TryGetBroker(id, out var broker) && !broker.IsFenced);
             var received = await Task.WhenAll(leaders.Select(leader => _call.SendAsync(leader, request)));
