@@ -9,6 +9,11 @@ namespace RaftLog.Server.Cluster.Backup;
 /// <summary>Finds out what is lost when a <see cref="TopicRestore"/> replaces an existing topic.</summary>
 internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cluster, TopicImage existing)
 {
+    /// <summary>
+    /// False if the existing topic's configs disable its uploads now, whatever they were in the backup.
+    /// </summary>
+    internal bool Uploads => TieringConfigs.Of(cluster.Configs, cluster.Image, existing).Uploads;
+
     /// <summary>After a metadata recovery, a partition without a leader is only in the previous folder.</summary>
     internal async Task RejectIfInPreviousFolderAsync(RestorePoint[] points)
     {

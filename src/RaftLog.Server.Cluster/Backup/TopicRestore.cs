@@ -79,7 +79,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             await replacement.RejectIfInPreviousFolderAsync(points);
         if (isLive && order.BeforeMs is null)
             points = await WithLiveProblemsAsync(points, uploads, isReplaced);
-        else if (isLive && isReplaced && !points[0].IsUploaded)
+        else if (isLive && isReplaced && !(points[0].IsUploaded && replacement?.Uploads == true))
             points = Array.ConvertAll(points, static each => each.WithProblem(UploadsDisabled));
         points = WithOwnQueues(order, points);
         var survey = Survey(order, metadata, points);
