@@ -82,6 +82,18 @@ public sealed record PartitionBackup
         );
 
     /// <summary>
+    /// Returns the first offset from which a replica's log lacks the backup's records. A deposed leader can have other,
+    /// uncommitted records at the offsets of its successors.
+    /// </summary>
+    public Offset FirstMissingIn(Term lastTerm, Offset end) =>
+        Manifest
+            .Catalog.Epochs.Rows.ToArray()
+            .Where(row => row.Term > lastTerm)
+            .Select(static row => row.StartOffset)
+            .Append(end)
+            .Min();
+
+    /// <summary>
     /// True if this log has the records that an earlier manifest had committed. An unclean election may have lost them.
     /// </summary>
     public bool Continues(PartitionBackup earlier) =>

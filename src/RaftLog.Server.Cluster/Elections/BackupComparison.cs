@@ -45,7 +45,8 @@ internal sealed class BackupComparison(RemoteStorage storage, MetadataImage imag
                 continue;
             var index = survivor.Group.Partition;
             var wasAbandoned = stored.Term < topic.Partitions[index].Survivor?.Epoch;
-            if (wasAbandoned || stored.EndOffset <= survivor.End || stored.EndOffset <= stored.StartOffset)
+            var missing = stored.FirstMissingIn(survivor.LastTerm, survivor.End);
+            if (wasAbandoned || stored.EndOffset <= missing || stored.EndOffset <= stored.StartOffset)
                 return null;
             var restore =
                 topic.IsInternal
@@ -53,7 +54,7 @@ internal sealed class BackupComparison(RemoteStorage storage, MetadataImage imag
                 : folder == backup.Id
                     ? $"Restore them instead: '{RestoreCommands.Replace(topic.Name, index)}'. To elect without them, add --force."
                 : $"Save them first: '{RestoreCommands.Save(topic.Name, folder)}'. Then elect with --force.";
-            return $"The election would lose offsets {survivor.End} to {stored.EndOffset - 1}, which the backup has. {restore}";
+            return $"The election would lose offsets {missing} to {stored.EndOffset - 1}, which the backup has. {restore}";
         }
 
         return null;

@@ -8,7 +8,8 @@ namespace RaftLog.Replication.Tiering.Uploads;
 /// </summary>
 /// <remarks>
 /// A leader uploads only committed records, so its objects end at or before the first offset of any later term. An
-/// object that ends after that offset proves that the log has lost records.
+/// object that ends after that offset proves that the log has lost records. So does an object of a term that the log
+/// has skipped.
 /// </remarks>
 internal sealed class LostRecordSearch(LeaderTerm leader, RemoteCatalog catalog)
 {
@@ -40,7 +41,7 @@ internal sealed class LostRecordSearch(LeaderTerm leader, RemoteCatalog catalog)
                 .Where(term => term.Key < leader.Term)
         )
         {
-            if (lacksObjects || HasGap)
+            if (lacksObjects || HasGap || IsSkipped(term.Key))
                 return term.Key;
             var termEnd = epochs
                 .Where(row => row.Term > term.Key)
@@ -83,6 +84,11 @@ internal sealed class LostRecordSearch(LeaderTerm leader, RemoteCatalog catalog)
 
         return false;
     }
+
+    private bool IsSkipped(Term? term) =>
+        leader.Log.Epochs.Rows.ToArray() is [var first, ..] rows
+        && first.Term < term
+        && !Array.Exists(rows, row => row.Term == term);
 
     /// <summary>The previous leader may have deleted the object since the listing.</summary>
     private async Task<bool> IsStoredAsync(StoredObject stored) =>
