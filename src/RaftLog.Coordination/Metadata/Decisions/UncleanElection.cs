@@ -59,6 +59,11 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey,
         if (BestOf(logs) is not { } best)
             return Reject(
                 "Eligible topic partition leaders are not available: no live broker has an intact log for the partition."
+                    + (
+                        logs.Exists(static log => log.IsCorrupt) && !topic.IsInternal
+                            ? AdviseWithoutLog(topic, partition)
+                            : ""
+                    )
             );
 
         // A broker that started without its volume has new, empty replicas. Electing one would discard the whole
@@ -120,6 +125,14 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey,
             Consequences = consequences,
         };
     }
+
+    private string AdviseWithoutLog(TopicImage topic, PartitionImage partition) =>
+        " Restore a replica's directory and restart its broker, or "
+        + (
+            image.Backup is null
+                ? "save the other partitions with 'raftlog consume -p N --until end -o jsonl', and create the topic again."
+                : $"restore the backup with '{RestoreCommands.Replace(topic.Name, partition.Index)}'."
+        );
 
     /// <summary>Derives an id, because decisions are deterministic. A branch has one election per epoch.</summary>
     private static Guid NextBranchId(Branch parent, Term epoch) =>

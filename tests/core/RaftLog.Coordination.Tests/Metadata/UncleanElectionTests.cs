@@ -74,7 +74,7 @@ public class UncleanElectionTests
 
         Assert.Equal(5, Elect(witness, Log(5)).Survivor!.Replica.Node.Value);
         AssertRefused("no live broker has an intact log", witness);
-        AssertRefused("no live broker has an intact log", Log(4) with { IsCorrupt = true });
+        AssertRefused("intact log for the partition. Restore a replica's directory", Log(4) with { IsCorrupt = true });
         AssertRefused("no live broker has an intact log", Log(4, lastIndex: 0) with { IsRefilling = true });
     }
 
