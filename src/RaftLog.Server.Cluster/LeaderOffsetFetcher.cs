@@ -44,6 +44,12 @@ internal sealed class LeaderOffsetFetcher(IClusterMetadata cluster, IPartitionLo
         CancellationToken cancellationToken
     ) => FindAsync(Starts, requested, cancellationToken);
 
+    /// <summary>Returns a partition's Raft group and leader. An unknown partition has no leader.</summary>
+    internal (RaftGroupId Group, NodeId Leader) Locate(TopicPartition name) =>
+        cluster.Image.TryGetTopic(name.Topic, out var topic) && (uint)name.Partition < (uint)topic.Partitions.Length
+            ? (topic.GroupOf(name.Partition), LeaderOf(topic.Partitions[name.Partition], topic.GroupOf(name.Partition)))
+            : (default, NodeId.None);
+
     /// <summary>Serves the calls of other brokers.</summary>
     internal void Register(PeerCallDispatcher calls)
     {
@@ -57,20 +63,14 @@ internal sealed class LeaderOffsetFetcher(IClusterMetadata cluster, IPartitionLo
         CancellationToken cancellationToken
     )
     {
-        var image = cluster.Image;
         var ends = new Dictionary<TopicPartition, long>();
         var byRemoteLeader = new Dictionary<NodeId, List<(TopicPartition Name, RaftGroupId Group)>>();
         foreach (var name in requested)
         {
-            if (!image.TryGetTopic(name.Topic, out var topic) || (uint)name.Partition >= (uint)topic.Partitions.Length)
-                continue;
-            var group = topic.GroupOf(name.Partition);
-            if (LocalOffset(query, group) is var end and >= 0)
+            var (group, leader) = Locate(name);
+            if (leader == cluster.SelfId && LocalOffset(query, group) is var end and >= 0)
                 ends[name] = end;
-            else if (
-                LeaderOf(topic.Partitions[name.Partition], group) is { IsNone: false } leader
-                && leader != cluster.SelfId
-            )
+            else if (!leader.IsNone && leader != cluster.SelfId)
                 AddToRequest(leader, name, group);
         }
 
@@ -124,12 +124,13 @@ internal sealed class LeaderOffsetFetcher(IClusterMetadata cluster, IPartitionLo
             : -1;
 
     /// <summary>
-    /// Returns the leader according to the metadata or the local replica, whichever has the newer epoch.
+    /// Returns the leader according to the metadata or the local replica, whichever has the newer epoch. A local
+    /// replica that serves is the leader.
     /// </summary>
     private NodeId LeaderOf(PartitionImage reported, RaftGroupId group) =>
         partitions.TryGet(group, out var partition)
         && partition.Status is { Leader.IsNone: false } status
-        && status.LeaderEpoch > reported.LeaderEpoch
+        && (status.CanServe || status.LeaderEpoch > reported.LeaderEpoch)
             ? status.Leader
             : reported.Leader;
 

@@ -65,12 +65,13 @@ public sealed class BrokerMetrics
         KafkaNames = options.KafkaNames
             ? new KafkaNamedMetrics(factory, Topics, Connections, options.PerPartition)
             : null;
-        Groups = new GroupMetrics(factory, Registry, options.PerPartition, KafkaNames);
-        Shares = new ShareMetrics(factory, Registry, options.PerPartition);
+        var gaps = new ScrapeGaps(factory);
+        Groups = new GroupMetrics(factory, Registry, gaps, options.PerPartition, KafkaNames);
+        Shares = new ShareMetrics(factory, Registry, gaps, options.PerPartition);
         SchemaRegistry = new SchemaRegistryMetrics(factory);
         Mirrors = new MirrorMetrics(factory, Registry);
         Transactions = new TransactionMetrics(factory, Registry);
-        Health = new HealthMetrics(factory, Registry);
+        Health = new HealthMetrics(factory, Registry, gaps, time ?? TimeProvider.System);
         State = new StateMetrics(factory, Registry, Topics, options.PerPartition, KafkaNames);
 
         // Process metrics: CPU, memory, handles, threads, garbage collections.

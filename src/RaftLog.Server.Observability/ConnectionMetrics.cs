@@ -11,12 +11,17 @@ public sealed class ConnectionMetrics
     /// </summary>
     private const int SoftwarePairsMax = 64;
 
+    private static readonly (string Name, string Version) OtherSoftware = ("other", "other");
+
     private readonly Gauge _open;
     private readonly Counter _opened;
     private readonly Counter _rejected;
     private readonly Counter _aborted;
     private readonly Gauge _software;
     private readonly Dictionary<(string Name, string Version), int> _softwareCounts = [];
+
+    /// <summary>The open connections of the pairs that count as "other".</summary>
+    private readonly Dictionary<(string Name, string Version), int> _otherCounts = [];
     private readonly Lock _softwareGuard = new();
 
     internal ConnectionMetrics(MetricFactory factory)
@@ -113,13 +118,30 @@ public sealed class ConnectionMetrics
     {
         lock (_softwareGuard)
         {
-            // Entries are never removed, even at 0. Otherwise a connection counted as 'other' could later be subtracted
-            // from a different series.
-            if (!_softwareCounts.ContainsKey(pair) && _softwareCounts.Count >= SoftwarePairsMax)
-                pair = ("other", "other");
+            if (_otherCounts.TryGetValue(pair, out var others) || !(_softwareCounts.ContainsKey(pair) || TryMakeRoom()))
+            {
+                if ((_otherCounts[pair] = others + change) <= 0)
+                    _otherCounts.Remove(pair);
+                pair = OtherSoftware;
+            }
+
             var count = _softwareCounts.GetValueOrDefault(pair) + change;
             _softwareCounts[pair] = count;
             _software.WithLabels(pair.Name, pair.Version).Set(count);
         }
+    }
+
+    /// <summary>At the limit, removes the series of a pair that has no connection.</summary>
+    private bool TryMakeRoom()
+    {
+        if (_softwareCounts.Count(static each => each.Key != OtherSoftware) < SoftwarePairsMax)
+            return true;
+        foreach (var (pair, _) in _softwareCounts.Where(static each => each.Value == 0 && each.Key != OtherSoftware))
+        {
+            _software.RemoveLabelled(pair.Name, pair.Version);
+            return _softwareCounts.Remove(pair);
+        }
+
+        return false;
     }
 }

@@ -8,6 +8,9 @@ namespace RaftLog.Server.Observability;
 internal sealed record HealthSample(IReadOnlyList<(string Code, bool IsError)> Problems, int OfflinePartitions)
 {
     internal static HealthSample None { get; } = new([], 0);
+
+    /// <summary>False on a broker without a controller, which may be the only one that is cut off.</summary>
+    internal bool IsConfirmed { get; init; } = true;
 }
 
 /// <summary>
@@ -20,25 +23,32 @@ internal sealed class HealthMetrics
     /// </summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>The previous sample is no longer exported once the next has taken this long.</summary>
+    private static readonly TimeSpan SampleTimeMax = TimeSpan.FromSeconds(30);
+
+    private readonly ScrapeGaps _gaps;
+    private readonly TimeProvider _time;
     private readonly Lock _gate = new();
     private readonly ExpiringGaugeSeries _problems;
     private readonly Gauge _offline;
     private Func<Task<HealthSample>>? _source;
     private Task _sampling = Task.CompletedTask;
+    private long _startedAt;
 
-    internal HealthMetrics(MetricFactory factory, CollectorRegistry registry)
+    internal HealthMetrics(MetricFactory factory, CollectorRegistry registry, ScrapeGaps gaps, TimeProvider time)
     {
+        (_gaps, _time) = (gaps, time);
         _problems = new(
             factory.CreateGauge(
                 "raftlog_cluster_problems",
-                "Findings of raftlog cluster health, by code and severity (error or warning). Exported by the controller, or by every broker while there is none. Should be absent.",
+                "Findings of raftlog cluster health, by code and severity (error or warning). Exported by the controller. A broker without a controller exports its own view, with the severity unconfirmed. Should be absent.",
                 "problem",
                 "severity"
             )
         );
         _offline = factory.CreateGauge(
             "raftlog_cluster_offline_partitions",
-            "Partitions of the whole cluster that have no leader. Exported like raftlog_cluster_problems. Should be absent.",
+            "Partitions of the whole cluster that have no leader. Exported by the controller. Should be absent.",
             new GaugeConfiguration { SuppressInitialValue = true }
         );
         registry.BeforeScrape(CollectAsync);
@@ -56,20 +66,49 @@ internal sealed class HealthMetrics
         lock (_gate)
         {
             if (_source is { } source && _sampling.IsCompleted)
-                _sampling = Task.Run(async () => Publish(await source()), CancellationToken.None);
+                (_startedAt, _sampling) = (
+                    _time.GetTimestamp(),
+                    Task.Run(() => SampleAsync(source), CancellationToken.None)
+                );
+            else if (!_sampling.IsCompleted && _time.GetElapsedTime(_startedAt) > SampleTimeMax)
+                Publish(null);
             sampling = _sampling;
         }
 
         await sampling.WaitAsync(WaitMax, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private void Publish(HealthSample sample)
+    private async Task SampleAsync(Func<Task<HealthSample>> source)
     {
+        HealthSample? sample = null;
+        try
+        {
+            sample = await source();
+        }
+        finally
+        {
+            lock (_gate)
+                Publish(sample);
+        }
+    }
+
+    private void Publish(HealthSample? sample)
+    {
+        _gaps.SetFailed("health", sample is null);
+        sample ??= HealthSample.None;
         _problems.Begin();
-        foreach (var ((code, isError), count) in sample.Problems.CountBy(static problem => problem))
-            _problems.Set(count, code, isError ? "error" : "warning");
+        var labels = sample.Problems.Select(problem =>
+            (
+                problem.Code,
+                Severity: !sample.IsConfirmed ? "unconfirmed"
+                : problem.IsError ? "error"
+                : "warning"
+            )
+        );
+        foreach (var ((code, severity), count) in labels.CountBy(static each => each))
+            _problems.Set(count, code, severity);
         _problems.End();
-        if (sample.OfflinePartitions > 0)
+        if (sample is { IsConfirmed: true, OfflinePartitions: > 0 })
             _offline.Set(sample.OfflinePartitions);
         else
             _offline.Unpublish();

@@ -15,33 +15,45 @@ internal sealed record ShareSample(string GroupId, TopicPartition Partition)
 
     internal long PendingDeadLetters { get; init; }
 
-    internal long OldestAgeMs { get; init; }
+    /// <summary>Null if it is unknown.</summary>
+    internal long? OldestAgeMs { get; init; }
 
     internal bool IsWaitingFull { get; init; }
 
     /// <summary>Identifies the leader term and state epoch. The totals restart when it changes.</summary>
     internal (Term, long) Generation { get; init; }
 
+    /// <summary>The records that the workers have received or finished, since the totals have restarted.</summary>
+    internal long Deliveries { get; init; }
+
     internal required (string Event, long Count)[] Totals { get; init; }
 }
 
 /// <summary>
-/// The metrics of share groups. Each broker exports the partitions that it leads, sampled at scrape time.
+/// The metrics of share groups. Each broker exports the partitions that it leads, sampled at scrape time. Above
+/// the limit, a queue's partitions are summed. If that is not enough, the queues that were active last are exported.
 /// </summary>
 internal sealed class ShareMetrics
 {
-    private const int SeriesMax = 2000;
+    internal const int SeriesMax = 2000;
 
-    private readonly (ExpiringGaugeSeries Series, Func<IEnumerable<ShareSample>, double> Value)[] _gauges;
+    private readonly (ExpiringGaugeSeries Series, Func<IEnumerable<ShareSample>, double?> Value)[] _gauges;
     private readonly Counter _records;
+    private readonly ScrapeGaps _gaps;
     private readonly bool _perPartition;
     private readonly Lock _gate = new();
     private Dictionary<(string, TopicPartition, (Term, long)), ShareSample> _previous = [];
+
+    /// <summary>
+    /// The number of the last scrape at which each group had records in flight, or had finished some.
+    /// </summary>
+    private Dictionary<string, long> _activeAt = [];
+    private long _scrapes;
     private volatile Func<IEnumerable<ShareSample>>? _source;
 
-    internal ShareMetrics(MetricFactory factory, CollectorRegistry registry, bool perPartition)
+    internal ShareMetrics(MetricFactory factory, CollectorRegistry registry, ScrapeGaps gaps, bool perPartition)
     {
-        _perPartition = perPartition;
+        (_gaps, _perPartition) = (gaps, perPartition);
         _gauges =
         [
             (
@@ -75,7 +87,10 @@ internal sealed class ShareMetrics
                     "raftlog_share_oldest_age_seconds",
                     "Age of a share group's oldest unfinished record, by its timestamp."
                 ),
-                static series => series.Max(static s => s.OldestAgeMs) / 1000.0
+                static series =>
+                    series.Any(static s => s.OldestAgeMs is null)
+                        ? null
+                        : series.Max(static s => s.OldestAgeMs) / 1000.0
             ),
         ];
         _records = factory.CreateCounter(
@@ -90,7 +105,8 @@ internal sealed class ShareMetrics
         ExpiringGaugeSeries Gauge(string name, string help) =>
             new(factory.CreateGauge(name, help, "group", "topic", "partition"));
 
-        static Func<IEnumerable<ShareSample>, double> Sum(Func<ShareSample, long> value) => series => series.Sum(value);
+        static Func<IEnumerable<ShareSample>, double?> Sum(Func<ShareSample, long> value) =>
+            series => series.Sum(value);
     }
 
     internal void ReadFrom(Func<IEnumerable<ShareSample>> source) => _source = source;
@@ -103,23 +119,16 @@ internal sealed class ShareMetrics
         lock (_gate)
         {
             List<ShareSample> samples = [.. _source?.Invoke() ?? []];
-            var published = samples
-                .GroupBy(s =>
-                    (
-                        Group: UserText.Escape(s.GroupId),
-                        s.Partition.Topic,
-                        Partition: _perPartition ? s.Partition.Partition.ToString(CultureInfo.InvariantCulture) : ""
-                    )
-                )
-                .OrderByDescending(static series => series.Sum(static s => s.Backlog + s.PendingDeadLetters))
-                .Take(SeriesMax)
-                .ToList();
-            foreach (var (gauge, value) in _gauges)
+            var published = Rank(samples);
+            foreach (var (gauge, valueOf) in _gauges)
             {
                 gauge.Begin();
-                published.ForEach(series =>
-                    gauge.Set(value(series), series.Key.Group, series.Key.Topic, series.Key.Partition)
-                );
+                foreach (var series in published)
+                {
+                    if (valueOf(series) is { } value)
+                        gauge.Set(value, series.Key.Group, series.Key.Topic, series.Key.Partition);
+                }
+
                 gauge.End();
             }
 
@@ -137,6 +146,34 @@ internal sealed class ShareMetrics
                 CountSinceLastScrape(sample);
             _previous = samples.DistinctBy(KeyOf).ToDictionary(KeyOf);
         }
+    }
+
+    private List<IGrouping<(string Group, string Topic, string Partition), ShareSample>> Rank(List<ShareSample> samples)
+    {
+        _scrapes++;
+        _activeAt = samples
+            .GroupBy(static s => s.GroupId)
+            .ToDictionary(
+                static group => group.Key,
+                group => group.Any(IsActive) ? _scrapes : _activeAt.GetValueOrDefault(group.Key)
+            );
+        var perPartition = _perPartition && samples.Count <= SeriesMax;
+        var all = samples
+            .GroupBy(s =>
+                (
+                    Group: UserText.Escape(s.GroupId),
+                    s.Partition.Topic,
+                    Partition: perPartition ? s.Partition.Partition.ToString(CultureInfo.InvariantCulture) : ""
+                )
+            )
+            .OrderByDescending(series => _activeAt[series.First().GroupId])
+            .ThenByDescending(static series => series.Sum(static s => s.Backlog + s.PendingDeadLetters))
+            .ToList();
+        _gaps.SetOmitted("queues", all.Count - SeriesMax);
+        return [.. all.Take(SeriesMax)];
+
+        bool IsActive(ShareSample sample) =>
+            sample.InFlight > 0 || sample.Deliveries > (_previous.GetValueOrDefault(KeyOf(sample))?.Deliveries ?? 0);
     }
 
     private void CountSinceLastScrape(ShareSample sample)

@@ -14,6 +14,7 @@ public sealed class StateMetrics
     private readonly PartitionGauges? _partitions;
     private readonly Gauge _topicSize;
     private readonly Gauge _leaderless;
+    private readonly Gauge _leaderlessUnconfirmed;
     private readonly Gauge _underReplicated;
     private readonly Gauge _underMinIsr;
     private readonly Gauge _failed;
@@ -44,7 +45,11 @@ public sealed class StateMetrics
         );
         _leaderless = factory.CreateGauge(
             "raftlog_partitions_leaderless",
-            "Replicas on this broker whose partition is offline because it has no known leader. Should be 0."
+            "Replicas on this broker whose partition is offline because it has no known leader. Absent while this broker has no controller. Should be 0."
+        );
+        _leaderlessUnconfirmed = factory.CreateGauge(
+            "raftlog_partitions_leader_unknown",
+            "The same count while this broker has no controller. The broker may be cut off from leaders that serve. Should be 0."
         );
         _underReplicated = factory.CreateGauge(
             "raftlog_partitions_under_replicated",
@@ -97,7 +102,7 @@ public sealed class StateMetrics
                 return;
             var cluster = _source.Cluster();
             var partitions = _source.Partitions().ToList();
-            CollectPartitions(partitions, cluster.MetadataRole);
+            CollectPartitions(partitions, cluster);
             _cluster.Set(cluster);
             _kafkaNames?.Publish(cluster, partitions);
             foreach (var disk in _source.Disks())
@@ -105,7 +110,7 @@ public sealed class StateMetrics
         }
     }
 
-    private void CollectPartitions(List<PartitionSample> partitions, ReplicaRole metadataRole)
+    private void CollectPartitions(List<PartitionSample> partitions, in ClusterSample cluster)
     {
         Span<int> roles = stackalloc int[RoleNames.Length];
         int leaderless = 0,
@@ -142,13 +147,16 @@ public sealed class StateMetrics
         }
 
         _failed.Set(roles[(int)ReplicaRole.Failed]);
-        roles[(int)metadataRole]++;
+        roles[(int)cluster.MetadataRole]++;
         _partitions?.End();
         SetTopicSizes(topicSizes);
         _topics.KeepOnly(topicSizes);
         for (var i = 0; i < roles.Length; i++)
             _roles[i].Set(roles[i]);
         _leaderless.Set(leaderless);
+        _leaderlessUnconfirmed.Set(cluster.ControllerId < 0 ? leaderless : 0);
+        if (cluster.ControllerId < 0)
+            _leaderless.Unpublish();
         _refilling.Set(refilling);
         _corrupt.Set(corrupt);
         _underReplicated.Set(underReplicated);

@@ -1,3 +1,4 @@
+using RaftLog.Admin.Lag;
 using RaftLog.Cli.Status;
 
 namespace RaftLog.Cli.Groups;
@@ -29,20 +30,18 @@ internal sealed class GroupDescribe : Verb
                 "lag",
                 member.Partitions.Count == 0
                     ? 0
-                    : PartitionLag.Total(partitions.Where(partition => ReferenceEquals(partition.Member, member)))
+                    : LagColumns.Count(partitions.Where(lag => member.Partitions.Contains(lag.Name)).Total())
             },
         });
-        run.Output.Item(
-            "Group",
-            new Row
-            {
-                { "group", group.GroupId },
-                { "state", group.State },
-                { "assignor", group.Assignor },
-                { "lag", PartitionLag.Total(partitions) },
-                { "members", Cell.Table(members) },
-                { "partitions", Cell.Table(partitions.Select(static partition => partition.AddTo([]))) },
-            }
-        );
+        var row = new Row
+        {
+            { "group", group.GroupId },
+            { "state", group.State },
+            { "assignor", group.Assignor },
+        }.WithLag(partitions);
+        row.Add("members", Cell.Table(members));
+        row.Add("partitions", Cell.Table(partitions.Select(lag => new Row().WithPartition(lag, group))));
+        run.Output.Item("Group", row);
+        LagColumns.WarnOfRetention(run, group.GroupId, partitions);
     }
 }

@@ -28,7 +28,15 @@ internal sealed class GroupLag : Verb
         {
             try
             {
-                return await lagReader.ReadAsync(await client.Admin.DescribeGroupAsync(group, run.Token));
+                var described = await client.Admin.DescribeGroupAsync(group, run.Token);
+                var lags = await lagReader.ReadAsync(described);
+                LagColumns.WarnOfRetention(run, group, lags);
+
+                // Operators compare this table between two clusters, so by default it has no figure that changes with
+                // time.
+                return lags.ConvertAll(lag =>
+                    new Row { { "group", group } }.WithPartition(lag, described, ColumnVisibility.Wide)
+                );
             }
             catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && named.Length == 0)
             {
@@ -36,9 +44,10 @@ internal sealed class GroupLag : Verb
                 return [];
             }
         });
-        var rows = groups.SelectMany(
-            (group, i) => found[i].Select(partition => partition.AddTo(new Row { { "group", group } }))
+        run.Output.List(
+            "LagList",
+            found.SelectMany(static rows => rows),
+            "No committed offsets or assigned partitions found."
         );
-        run.Output.List("LagList", rows, "No committed offsets or assigned partitions found.");
     }
 }

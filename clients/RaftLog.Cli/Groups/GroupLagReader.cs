@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using RaftLog.Admin.Lag;
 using RaftLog.Admin.Planning;
 using RaftLog.Admin.Status;
 using RaftLog.Cli.Status;
@@ -7,21 +8,22 @@ using RaftLog.Cli.Topics;
 namespace RaftLog.Cli.Groups;
 
 /// <summary>
-/// Computes consumer lag. Each topic's end offsets are fetched once and shared by all groups. Thread-safe.
+/// Collects the inputs of consumer lag. Each topic's offsets are fetched once and shared by all groups. Thread-safe.
 /// </summary>
 internal sealed class GroupLagReader(Invocation run, RaftLogClient client, StatusReport? status = null)
 {
     private const int ConcurrentQueriesMax = 16;
 
-    private readonly ConcurrentDictionary<string, Lazy<Task<Dictionary<int, long>?>>> _ends = new(
-        StringComparer.Ordinal
-    );
+    private readonly ConcurrentDictionary<string, Lazy<Task<TopicOffsets?>>> _logs = new(StringComparer.Ordinal);
+
+    /// <summary>False to leave the ages unknown, which saves a request for each group.</summary>
+    internal bool ReadsAges { get; init; } = true;
 
     /// <summary>
     /// Returns the lag of each partition that has a committed offset or an assigned member, sorted by topic and
     /// partition.
     /// </summary>
-    internal async Task<List<PartitionLag>> ReadAsync(GroupDescription group) =>
+    internal async Task<List<ConsumerLag>> ReadAsync(GroupDescription group) =>
         await LagOfAsync(group, await new GroupPositions(client.Admin, group, run.Token).ListAsync());
 
     /// <summary>
@@ -59,46 +61,33 @@ internal sealed class GroupLagReader(Invocation run, RaftLogClient client, Statu
         return results;
     }
 
-    /// <summary>Returns the end offsets of a topic's partitions that have a leader; null if they are unknown.</summary>
-    internal Task<Dictionary<int, long>?> EndsOfAsync(string topic) =>
-        _ends.GetOrAdd(topic, name => new(() => ReadEndsAsync(name))).Value;
+    /// <summary>Returns the offsets of a topic's partitions that have a leader; null if they are unknown.</summary>
+    internal Task<TopicOffsets?> OffsetsOfAsync(string topic) =>
+        _logs.GetOrAdd(topic, name => new(() => ReadOffsetsAsync(name))).Value;
 
-    private async Task<List<PartitionLag>> LagOfAsync(
+    private async Task<List<ConsumerLag>> LagOfAsync(
         GroupDescription group,
         Dictionary<TopicPartition, GroupOffset?> offsets
     )
     {
-        var owners = group
-            .Members.SelectMany(static member => member.Partitions, static (member, partition) => (member, partition))
-            .ToLookup(static o => o.partition, static o => o.member);
+        // A share group has no lag in a partition until it has started there.
         var partitions = offsets
-            .Keys.Union(owners.Select(static owner => owner.Key))
+            .Keys.Union(group.IsShareGroup ? [] : group.Members.SelectMany(static member => member.Partitions))
             .OrderBy(static p => p.Topic, StringComparer.Ordinal)
             .ThenBy(static p => p.Partition);
-        return
-        [
-            .. await Task.WhenAll(
-                partitions.Select(async partition =>
-                {
-                    var ends = await EndsOfAsync(partition.Topic);
-                    var isListed = offsets.TryGetValue(partition, out var position);
-                    return new PartitionLag(
-                        partition,
-                        position?.Offset,
-                        ends is not null && ends.TryGetValue(partition.Partition, out var end) ? end : null,
-                        owners[partition].FirstOrDefault()
-                    )
-                    {
-                        Unfinished = position?.Unfinished,
-                        IsOffline = isListed && position is null,
-                    };
-                })
-            ),
-        ];
+        var lags = await Task.WhenAll(
+            partitions.Select(async name => new ConsumerLag(
+                name,
+                offsets.GetValueOrDefault(name),
+                (await OffsetsOfAsync(name.Topic))?.RangeOf(name.Partition)
+            ))
+        );
+        var unread = await LagReports.FindUnreadAsync(run, client.Admin, ReadsAges ? lags.FirstUnread() : []);
+        return [.. lags.Select(lag => lag.With(unread))];
     }
 
-    private async Task<Dictionary<int, long>?> ReadEndsAsync(string name) =>
+    private async Task<TopicOffsets?> ReadOffsetsAsync(string name) =>
         await TopicOffsets.DescribeAsync(run, client, name) is { } topic
-            ? await TopicOffsets.FindAsync(run, client, status.Correct(topic), Position.End)
+            ? await TopicOffsets.ReadAsync(run, client, status.Correct(topic))
             : null;
 }

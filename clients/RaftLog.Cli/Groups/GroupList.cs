@@ -20,19 +20,21 @@ internal sealed class GroupList : Verb
             run.Terminal.IsQuiet && run.Output.IsHumanReadable
                 ? listed.Select(static group => new GroupProgress(group, null, []))
                 : await new GroupLagReader(run, client).SummarizeAsync(listed);
-        var rows = groups.Select(static group => new Row
+        List<Row> rows = [];
+        foreach (var (listing, members, lags) in groups)
         {
-            { "group", group.Listing.GroupId },
-            { "state", group.Listing.State },
-            { "protocol", group.Listing.Type },
-            { "members", group.Members },
-            { "lag", group.Lag },
+            var row = new Row
             {
-                "topics",
-                Cell.List(group.Partitions.Select(static p => p.Name.Topic).Distinct()),
-                ColumnVisibility.Wide
-            },
-        });
+                { "group", listing.GroupId },
+                { "state", listing.State },
+                { "protocol", listing.Type },
+                { "members", members },
+            }.WithLag(lags);
+            row.Add("topics", Cell.List(lags.Select(static p => p.Name.Topic).Distinct()), ColumnVisibility.Wide);
+            rows.Add(row);
+            LagColumns.WarnOfRetention(run, listing.GroupId, lags);
+        }
+
         run.Output.List("GroupList", rows, "There are no groups that you are authorized to describe.");
     }
 }

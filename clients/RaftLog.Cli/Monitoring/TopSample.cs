@@ -32,7 +32,7 @@ internal sealed record TopSample(
                 "groups",
                 Cell.Table(
                     Groups
-                        .OrderByDescending(static group => group.Lag)
+                        .OrderByDescending(static group => group.Lag?.Max ?? group.Lag?.Min)
                         .Take(rowsMax)
                         .Select(group => GroupRow(group, before))
                 )
@@ -102,7 +102,7 @@ internal sealed record TopSample(
                     earlier?.Partitions ?? [],
                     static p => p.Name,
                     static p => p.Name,
-                    static (now, then) => now.Committed - then.Committed
+                    static (now, then) => now.Position?.Offset - then.Position?.Offset
                 )
                 .OfType<long>(),
         ];
@@ -111,7 +111,7 @@ internal sealed record TopSample(
             { "group", group.Listing.GroupId },
             { "state", group.Listing.State },
             { "members", group.Members },
-            { "lag", group.Lag },
+            { "lag", LagColumns.Count(group.Lag) },
             {
                 "committedPerSecond",
                 Rate(

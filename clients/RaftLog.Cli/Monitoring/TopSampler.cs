@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using RaftLog.Admin;
 using RaftLog.Admin.Models;
 using RaftLog.Admin.Status;
 using RaftLog.Cli.Groups;
@@ -46,13 +47,13 @@ internal sealed class TopSampler(Invocation run, TopicSelection selection)
         var status = await LiveStatus.ReadAsync(client.Admin, new StatusQuery(), run.Token);
         if (status?.StaleNotice is { } notice)
             notes.Add(notice);
-        var reader = new GroupLagReader(run, client, status);
+        var reader = new GroupLagReader(run, client, status) { ReadsAges = false };
         var topics = await reader.ForEachAsync(described, async topic =>
         {
-            var ends = await reader.EndsOfAsync(topic.Name);
+            var offsets = await reader.OffsetsOfAsync(topic.Name);
             return new TopSample.TopicEnd(
                 topic,
-                ends?.Count == topic.Partitions.Count ? ends.Values.Sum() : null,
+                NullableMath.Sum(Enumerable.Range(0, topic.Partitions.Count).Select(index => offsets?.EndOf(index))),
                 Stopwatch.GetTimestamp()
             );
         });

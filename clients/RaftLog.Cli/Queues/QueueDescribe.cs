@@ -33,6 +33,7 @@ internal sealed class QueueDescribe : Verb
             }.WithCounts([p.Value])
         );
         var row = new Row { { "group", group.GroupId }, { "state", group.State } }.WithCounts([.. offsets.Values]);
+        await row.WithDeadLettersAsync(run, admin, group.GroupId);
         row.Add("members", Cell.Table(members));
         row.Add("partitions", Cell.Table(partitions));
         run.Output.Item("Queue", row);

@@ -28,6 +28,7 @@ internal sealed class QueueList : Verb
                     { "topics", Cell.List(topics) },
                 }.WithCounts([.. (offsets ?? []).Values])
             );
+            await rows[^1].WithDeadLettersAsync(run, admin, group.GroupId);
         }
 
         run.Output.List("QueueList", rows, "There are no share groups that you are authorized to describe.");

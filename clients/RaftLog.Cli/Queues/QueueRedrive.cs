@@ -1,5 +1,5 @@
+using RaftLog.Admin.Redrive;
 using RaftLog.Cli.Groups;
-using RaftLog.Cli.Queues.Redrive;
 using RaftLog.Cli.Topics;
 
 namespace RaftLog.Cli.Queues;
@@ -87,7 +87,11 @@ internal sealed class QueueRedrive : Verb
             );
         var topics = await client
             .Admin.DescribeTopicsAsync(run.Token)
-            .ToDictionaryAsync(static t => t.Name, cancellationToken: run.Token);
+            .ToDictionaryAsync(
+                static t => t.Name,
+                static t => new SourceTopic(t.Id, [.. t.Partitions.Select(static p => p.Leader >= 0)]),
+                cancellationToken: run.Token
+            );
         if (!run.Get(_discard) && run.Get(_topics).FirstOrDefault(name => !topics.ContainsKey(name)) is { } missing)
             throw new CliException(
                 ExitCode.NotFound,
@@ -95,7 +99,8 @@ internal sealed class QueueRedrive : Verb
                 $"Topic {missing} does not exist, or you are not authorized to describe it.",
                 "raftlog topic list"
             );
-        var redrive = new DeadLetterRedrive(run, client, group, topic)
+        await using var cluster = new ClientRedriveCluster(run, client);
+        var redrive = new DeadLetterRedrive(cluster, group, topic)
         {
             Selection = new(
                 run.Get(_topics),
@@ -107,12 +112,23 @@ internal sealed class QueueRedrive : Verb
             ),
             Sources = run.Get(_discard)
                 ? null
-                : new(client, topics, sourceTopics, run.Get(_recreated))
+                : new(cluster, topics, sourceTopics, run.Get(_recreated))
                 {
                     AllowsUnknownOutcome = run.Get(_unknownOutcome),
                 },
         };
+        try
+        {
+            await ConfirmAndRunAsync(run, redrive, topic);
+        }
+        catch (RedriveException e)
+        {
+            throw new CliException(e.IsCorruption ? ExitCode.Failed : ExitCode.Conflict, e.Message, e.Reason, e.Advice);
+        }
+    }
 
+    private async Task ConfirmAndRunAsync(Invocation run, DeadLetterRedrive redrive, string topic)
+    {
         var count = run.Get(_count) ?? int.MaxValue;
         if (run.IsDryRun || !run.Get(run.Root.Globals.Yes))
         {
@@ -130,7 +146,12 @@ internal sealed class QueueRedrive : Verb
             );
         }
 
-        await run.ApplyAsync(Kind, ChangeOf(run, topic, await redrive.RunAsync(count)));
+        var report = await redrive.RunAsync(count, Guid.NewGuid(), () =>
+            run.Terminal.WriteInfo(
+                $"Waiting for another redrive of group {run.Get(_group)}. A killed run blocks until its session expires, by default after 45 s."
+            )
+        );
+        await run.ApplyAsync(Kind, ChangeOf(run, topic, report));
     }
 
     private static Option<DateTimeOffset?> TimeOption(string name, string relation) =>
@@ -174,12 +195,18 @@ internal sealed class QueueRedrive : Verb
     {
         var summary = $"{DisplayFormat.Count(report.Finished, "dead letter")} of group {run.Get(_group)} from {topic}";
         var (plan, done) = run.Get(_discard) ? ("discard", "Discarded") : ("send back", "Sent back");
+        var reasons = report.Reasons.Select(static each => new Row
+        {
+            { "letters", each.Letters },
+            { "first", each.First },
+            { "reason", each.Reason },
+        });
         var row = new Row
         {
             { "group", run.Get(_group) },
             { "deadLetters", topic },
             { "letters", report.Finished },
-            { "leftOut", Cell.Table(report.Rows) },
+            { "leftOut", Cell.Table(reasons) },
         };
         var leftOut = report.LeftOut == 0 ? "" : $", and leave out {report.LeftOut:N0}";
         return new PlannedChange($"{plan} {summary}{leftOut}", $"{done} {summary}.", row, () =>

@@ -1,3 +1,5 @@
+using RaftLog.Cli.Groups;
+using RaftLog.Cli.Status;
 using RaftLog.Configs;
 
 namespace RaftLog.Cli.Queues;
@@ -49,6 +51,15 @@ internal static class ShareGroups
                 $"Partition {partition.Topic}-{partition.Partition} is offline, so its counts for group {id} are unknown."
             );
         return offsets;
+    }
+
+    /// <summary>Adds the number of dead letters that wait for a redrive.</summary>
+    internal static async Task<Row> WithDeadLettersAsync(this Row row, Invocation run, AdminClient admin, string id)
+    {
+        var letters = await LagReports.CountDeadLettersAsync(run, admin, id);
+        row.Add("deadLetters", LagColumns.Count(letters?.Waiting));
+        row.Add("deadLetterTopic", letters?.Topic, ColumnVisibility.Wide);
+        return row;
     }
 
     /// <summary>Adds the record counts of some partitions. A count is empty if any partition lacks it.</summary>

@@ -11,6 +11,9 @@ namespace RaftLog.Admin.Models;
 /// <param name="Headers">The record headers.</param>
 /// <param name="KeySubject">A subject whose latest schema encodes the key, whose text must be JSON.</param>
 /// <param name="ValueSubject">A subject whose latest schema encodes the value, whose text must be JSON.</param>
+/// <param name="UseTopicSubjects">
+/// True to encode text that names no subject with the subject TOPIC-key or TOPIC-value, if the registry has it.
+/// </param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record NewRecord(
     int? Partition = null,
@@ -18,7 +21,8 @@ internal sealed record NewRecord(
     NewBytes? Value = null,
     IReadOnlyList<NewHeader?>? Headers = null,
     string? KeySubject = null,
-    string? ValueSubject = null
+    string? ValueSubject = null,
+    bool UseTopicSubjects = false
 );
 
 /// <summary>A header to produce.</summary>

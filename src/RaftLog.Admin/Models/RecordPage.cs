@@ -62,9 +62,11 @@ internal sealed record StoredHeader(StoredBytes Key, StoredBytes? Value);
 /// <param name="Size">The size before truncation.</param>
 /// <param name="IsTruncated">True if the bytes were truncated.</param>
 /// <param name="Decoded">Present for a key or value that has a registered schema.</param>
+/// <param name="Text">Present for JSON that has optional escapes: the same JSON with readable strings.</param>
 internal sealed record StoredBytes(
     byte[] Base64,
     int Size,
     bool IsTruncated,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] DecodedBytes? Decoded = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] DecodedBytes? Decoded = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Text = null
 );

@@ -31,6 +31,24 @@ internal sealed record SchemaText(int Version, string Schema, IReadOnlyList<Sche
 /// <param name="Version">The referenced version.</param>
 internal sealed record SchemaLink(string Name, string Subject, int Version);
 
+/// <summary>A schema to register as a subject's next version.</summary>
+/// <param name="Schema">The schema's text.</param>
+/// <param name="SchemaType">AVRO, JSON or PROTOBUF.</param>
+/// <param name="References">The schemas that it references.</param>
+/// <param name="DryRun">True to only check the schema against the subject's compatibility level.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record NewSchema(
+    string Schema,
+    string SchemaType = "AVRO",
+    IReadOnlyList<SchemaLink>? References = null,
+    bool DryRun = false
+);
+
+/// <summary>The result of a schema's registration or check.</summary>
+/// <param name="Id">The schema id; null after a dry run.</param>
+/// <param name="Incompatibilities">After a dry run, the reasons for which the registry would reject the schema.</param>
+internal sealed record SchemaReceipt(int? Id, IReadOnlyList<string> Incompatibilities);
+
 /// <summary>A key or value, decoded with its registered schema.</summary>
 /// <param name="SchemaId">The schema's id or GUID.</param>
 /// <param name="SchemaType">AVRO, JSON or PROTOBUF.</param>

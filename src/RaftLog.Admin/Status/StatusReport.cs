@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using RaftLog.Admin.Health;
+using RaftLog.Admin.Lag;
 using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 
@@ -15,11 +16,29 @@ namespace RaftLog.Admin.Status;
 /// <param name="RestartLeaseFor">
 /// The broker whose restart check also acquires the restart lease, which requires Alter on the cluster.
 /// </param>
+/// <param name="Lag">If set, the report has only <see cref="StatusReport.Lag"/>, and the controller.</param>
 internal sealed record StatusQuery(
     string? Topic = null,
     bool Brokers = false,
     bool RestartCheck = false,
-    int? RestartLeaseFor = null
+    int? RestartLeaseFor = null,
+    LagQuery? Lag = null
+);
+
+/// <summary>Asks for the figures of groups that Kafka's APIs lack.</summary>
+/// <param name="Positions">The positions whose first records to describe.</param>
+/// <param name="Queues">The share groups whose dead letters to count.</param>
+internal sealed record LagQuery(IReadOnlyList<UnreadPosition> Positions, IReadOnlyList<string> Queues)
+{
+    /// <summary>The number of positions or queues whose names always fit in a request's string field.</summary>
+    internal const int ItemsMax = 100;
+}
+
+/// <param name="Unread">One entry for each position; null if it is unknown.</param>
+/// <param name="DeadLetters">The queues that have a dead-letter topic.</param>
+internal sealed record LagReport(
+    IReadOnlyList<UnreadRecord?> Unread,
+    IReadOnlyDictionary<string, DeadLetters> DeadLetters
 );
 
 /// <summary>The live state of a cluster, as sent to the CLI.</summary>
@@ -38,6 +57,9 @@ internal sealed record StatusReport(
     IReadOnlyDictionary<string, List<PartitionStatusReport>> Topics
 )
 {
+    /// <summary>The response to <see cref="StatusQuery.Lag"/>; null from an earlier release.</summary>
+    public LagReport? Lag { get; init; }
+
     /// <summary>The reasons against a restart, for each broker that ran the requested check.</summary>
     public IReadOnlyDictionary<int, IReadOnlyList<string>>? RestartBlockers { get; init; }
 

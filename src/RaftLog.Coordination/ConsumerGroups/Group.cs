@@ -1,5 +1,6 @@
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -48,6 +49,9 @@ public abstract class Group(string id)
 
     /// <summary>True if any member subscribes to the topic, in which case its offsets are retained.</summary>
     internal abstract bool IsSubscribedTo(string topic);
+
+    /// <summary>The partitions in which members are expected to commit offsets.</summary>
+    internal virtual IEnumerable<TopicPartition> AssignedPartitions(TopicView topics) => [];
 
     /// <summary>
     /// The start of an offset's retention period, in Unix ms; null while the group's offsets cannot expire.

@@ -1,4 +1,5 @@
 using RaftLog.Coordination.ConsumerGroups.Classic;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -55,21 +56,32 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
         List<GroupSample> samples = [];
         foreach (var (id, group) in context.Groups)
         {
-            if (isWanted(id))
-                samples.Add(
-                    new GroupSample(
-                        id,
-                        group.Type,
-                        group.StateName,
-                        group.MembersCount,
-                        withOffsets ? offsets.Sample(id) : []
-                    )
-                );
+            if (!isWanted(id))
+                continue;
+            var committed = withOffsets ? offsets.Sample(id) : [];
+            samples.Add(
+                new(id, group.Type, group.StateName, group.MembersCount, committed)
+                {
+                    Uncommitted = withOffsets && group.MembersCount > 0 ? ListUncommitted(group, committed) : [],
+                    CommittedAtMs = context.Offsets.CommittedAtMs(id),
+                }
+            );
         }
 
         context.Decision.SkipCommitWait();
         context.Decision.Respond(caller.Handle, samples);
     }
+
+    private List<TopicPartition> ListUncommitted(Group group, List<OffsetSample> committed) =>
+        [
+            .. group
+                .AssignedPartitions(context.Topics)
+                .Except(
+                    from offset in committed
+                    where offset.Position >= 0
+                    select new TopicPartition(offset.Topic, offset.Partition)
+                ),
+        ];
 
     private static DescribeGroupsResponse.DescribedGroup Describe(ClassicGroup group)
     {

@@ -126,7 +126,12 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     /// <summary>An offset whose move is not stored yet counts too.</summary>
     internal bool IsRecovered(string groupId, string topic, int partition) =>
         context.Offsets.Find(groupId, topic, partition) is { } stored
-        && (stored.IsMirrored || stored.IsFenced || Usable(topic, partition, stored)?.Branch != stored.Branch);
+        && (
+            stored.IsMirrored
+            || stored.IsFenced
+            || context.Offsets.PrecedesElection(new(groupId, topic, partition))
+            || Usable(topic, partition, stored)?.Branch != stored.Branch
+        );
 
     internal void DecideDelete(in GroupCaller caller, OffsetDeleteRequest request)
     {
@@ -196,10 +201,13 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     {
         var rows = context.Offsets.Unsorted(groupId);
         List<OffsetSample> samples = new(rows.Length);
+        var isRedrive = ShareConfigs.IsRedriveGroup(groupId);
         foreach (var (topic, partition, committed) in rows)
         {
             if (Usable(topic, partition, committed) is { } usable)
-                samples.Add(new OffsetSample(topic, partition, usable.Position));
+                samples.Add(
+                    new(topic, partition, usable.Position) { RedriveMetadata = isRedrive ? usable.Metadata : null }
+                );
         }
 
         samples.Sort(

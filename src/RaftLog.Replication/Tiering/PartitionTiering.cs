@@ -123,6 +123,9 @@ public sealed class PartitionTiering
         return new PartitionRead(ReadStatus.OffsetOutOfRange, _partition.Status, null);
     }
 
+    /// <summary>Describes the segment or object of a readable offset. Never reads the store.</summary>
+    public RecordExpiry ExpiryOf(Offset offset) => RecordExpiry.Of(offset, Catalog, Store.SegmentBoundaries);
+
     /// <summary>
     /// Reports a consumer's position to the cache. Returns true if its next block has been downloaded.
     /// </summary>

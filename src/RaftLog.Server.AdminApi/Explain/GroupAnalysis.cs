@@ -73,7 +73,9 @@ internal sealed class GroupAnalysis
         if (behind > 0)
             return $"{name} is behind in {behind} of {Count(Positions.Count, "partition")}, with a lag of {RecordCount(lag)}. {rates}{unknown}";
         if (unknown.Length > 0)
-            return $"{name} does not appear to be behind, with a lag of {RecordCount(lag)}.{unknown}";
+            return Group.LagRange is { Exact: null, Max: { } most }
+                ? $"{name} may be behind by up to {RecordCount(most)}.{unknown}"
+                : $"{name} does not appear to be behind, with a lag of {RecordCount(lag)}.{unknown}";
         if (written > 0)
             return $"{name} is keeping up, with a lag of {RecordCount(lag)}. {rates}";
         return $"{name} has consumed all records.{(lag > 0 && causes.Count == 0 ? $" Its lag of {lag} counts offsets that consumers never receive, such as transaction markers." : "")}";

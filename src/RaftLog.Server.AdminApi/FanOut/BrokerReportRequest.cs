@@ -32,13 +32,13 @@ internal sealed record BrokerReportRequest(
     int? RestartLeaseFor = null
 );
 
-internal sealed record GroupListQuery(string? Search, string? State, string? Topic, Paging Paging)
+internal sealed record GroupListQuery(string? Search, string? State, string? Topic, Paging Paging, string? Type = null)
 {
     internal Paging.SortPosition SortPositionOf(GroupSummary group) =>
         new(
             Paging.Key switch
             {
-                "lag" => group.Lag ?? -1,
+                "lag" => group.Lag ?? group.LagRange?.Max ?? group.LagRange?.Min ?? -1,
                 "members" => group.Members ?? -1,
                 _ => 0,
             },

@@ -1,10 +1,8 @@
-using RaftLog.Admin;
+using RaftLog.Admin.Lag;
 using RaftLog.Admin.Models;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Server.Cluster;
-using RaftLog.Server.CoordinatorRuntime;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 
 namespace RaftLog.Server.AdminApi.FanOut;
@@ -14,60 +12,54 @@ namespace RaftLog.Server.AdminApi.FanOut;
 /// every group's name and state. Seeing the members requires Describe on the group. Seeing offsets also requires
 /// Describe on their topic.
 /// </summary>
-internal sealed class LocalGroups(
-    NodeId selfId,
-    GroupCoordinator coordinator,
-    LeaderOffsetFetcher highWatermarks,
-    Caller caller,
-    TimeProvider time
-)
+internal sealed class LocalGroups(NodeId selfId, GroupMetricsSource source, Caller caller, TimeProvider time)
 {
     /// <summary>
-    /// The timeout for fetching high watermarks. It is shorter than the requesting broker's timeout, so a hung leader
+    /// The timeout of all calls to leaders. It is shorter than the requesting broker's timeout, so a hung leader
     /// does not fail the whole report. Only the lag in that leader's partitions stays unknown.
     /// </summary>
-    private static readonly TimeSpan HighWatermarkTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly GroupMetricsSource _source = new(coordinator, highWatermarks);
     private readonly Dictionary<string, bool> _seenTopics = [];
 
     internal async Task<PartialGroupPage> ListAsync(GroupListQuery query)
     {
-        var coordinated = coordinator.LeaderShards.Count(static shard => shard.State == ShardState.Active);
+        var coordinated = source.ActiveShards.Count();
         var isByLag = query.Paging.Key == "lag";
         var takesAllOffsets = isByLag || query.Topic is not null;
-        var groups = await _source.GroupsAsync(
+        var groups = await source.GroupsAsync(
             id => Paging.MatchesSearch(query.Search, id),
             takesAllOffsets,
             CancellationToken.None
         );
         if (query.State is { } state)
             groups.RemoveAll(group => !group.StateName.Equals(state, StringComparison.OrdinalIgnoreCase));
+        if (query.Type is { } type)
+            groups.RemoveAll(group => group.Type.ProtocolName() != type);
         if (query.Topic is { } topic)
-            groups.RemoveAll(group => !OffsetsOf(group).Any(offset => offset.Topic == topic));
+            groups.RemoveAll(group => !PartitionsOf(group).Any(lag => lag.Name.Topic == topic));
         var total = groups.Count;
         if (!isByLag)
-            groups = query.Paging.SelectPageItems(groups, group => query.SortPositionOf(Summarize(group, lag: null)));
+            groups = query.Paging.SelectPageItems(groups, group => query.SortPositionOf(Summarize(group, [])));
         if (!takesAllOffsets)
             groups = await WithOffsetsAsync(groups);
 
-        using var timeout = new CancellationTokenSource(HighWatermarkTimeout, time);
-        var known = await highWatermarks.FindAsync(
-            groups.SelectMany(OffsetsOf).Select(PartitionOf).ToHashSet(),
+        using var timeout = new CancellationTokenSource(LeaderTimeout, time);
+        var logs = await source.LogsAsync(
+            groups.SelectMany(PartitionsOf).Select(static lag => lag.Name).ToHashSet(),
             timeout.Token
         );
         var page = query.Paging.SelectPageItems(
-            groups.Select(group => (Group: group, Summary: Summarize(group, LagOf(group, known)))),
-            each => query.SortPositionOf(each.Summary)
+            groups.Select(group => (Group: group, Lags: PartitionsOf(group).Select(lag => lag.With(logs)).ToList())),
+            each => query.SortPositionOf(Summarize(each.Group, each.Lags))
         );
+        var unread = await source.UnreadAsync(page.SelectMany(static each => each.Lags).FirstUnread(), timeout.Token);
         return new PartialGroupPage(
-            page.ConvertAll(each => each.Summary with { Topics = TopicsOf(each.Group) }),
+            page.ConvertAll(each => Summarize(each.Group, []).With(each.Lags.ConvertAll(lag => lag.With(unread)))),
             total,
             coordinated
         );
     }
-
-    private static TopicPartition PartitionOf(OffsetSample offset) => new(offset.Topic, offset.Partition);
 
     /// <summary>
     /// Adds the current offsets. Other fields keep the values used to select the page, even if a group has since
@@ -76,13 +68,13 @@ internal sealed class LocalGroups(
     private async Task<List<GroupSample>> WithOffsetsAsync(List<GroupSample> groups)
     {
         var byId = groups.DistinctBy(static group => group.GroupId).ToDictionary(static group => group.GroupId);
-        foreach (var now in await _source.GroupsAsync(byId.ContainsKey, withOffsets: true, CancellationToken.None))
-            byId[now.GroupId] = byId[now.GroupId] with { Offsets = now.Offsets };
+        foreach (var now in await source.GroupsAsync(byId.ContainsKey, withOffsets: true, CancellationToken.None))
+            byId[now.GroupId] = byId[now.GroupId] with { Offsets = now.Offsets, Uncommitted = now.Uncommitted };
         return [.. byId.Values];
     }
 
-    /// <summary>Builds a summary without topics, which sorting does not need.</summary>
-    private GroupSummary Summarize(GroupSample group, long? lag) =>
+    /// <summary>Builds a summary with only the fields that sorting needs.</summary>
+    private GroupSummary Summarize(GroupSample group, List<ConsumerLag> lags) =>
         new(
             group.GroupId,
             group.Type.ProtocolName(),
@@ -90,22 +82,12 @@ internal sealed class LocalGroups(
             selfId.Value,
             CanDescribe(group) ? group.Members : null,
             Topics: [],
-            lag
+            Lag: null,
+            lags.Total()
         );
 
-    private long? LagOf(GroupSample group, IReadOnlyDictionary<TopicPartition, long> known) =>
-        NullableMath.Sum(
-            OffsetsOf(group)
-                .Select(offset =>
-                    known.TryGetValue(PartitionOf(offset), out var end) ? NullableMath.Lag(offset.Position, end) : null
-                )
-        );
-
-    private List<string> TopicsOf(GroupSample group) =>
-        [.. OffsetsOf(group).Select(static offset => offset.Topic).Distinct().Order(StringComparer.Ordinal)];
-
-    private IEnumerable<OffsetSample> OffsetsOf(GroupSample group) =>
-        CanDescribe(group) ? group.Offsets.Where(offset => offset.Position >= 0 && CanDescribe(offset.Topic)) : [];
+    private IEnumerable<ConsumerLag> PartitionsOf(GroupSample group) =>
+        CanDescribe(group) ? ConsumerLags.Of(group).Where(lag => CanDescribe(lag.Name.Topic)) : [];
 
     private bool CanDescribe(GroupSample group) =>
         caller.IsAuthorized(AclOperation.Describe, AclResource.Group, group.GroupId);

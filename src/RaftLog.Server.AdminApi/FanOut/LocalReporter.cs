@@ -4,7 +4,6 @@ using RaftLog.Admin.Models;
 using RaftLog.Configs;
 using RaftLog.Primitives;
 using RaftLog.Server.AdminApi.Sampling;
-using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Health;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.CoordinatorRuntime.Groups;
@@ -22,8 +21,7 @@ internal sealed class LocalReporter(
     ClusterMember member,
     CallerFactory callers,
     LocalBrokerSampler sampler,
-    GroupCoordinator coordinator,
-    LeaderOffsetFetcher highWatermarks,
+    GroupMetricsSource groupSource,
     MirrorService mirrors,
     IRestartPermission restart,
     BrokerMetrics metrics
@@ -50,13 +48,7 @@ internal sealed class LocalReporter(
             query.Vitals ? BuildStatus() : null,
             query.Topics is { } topics ? Replicas([.. topics]) : null,
             query.Groups is { } groups
-                ? await new LocalGroups(
-                    member.Metadata.SelfId,
-                    coordinator,
-                    highWatermarks,
-                    caller,
-                    node.Time
-                ).ListAsync(groups)
+                ? await new LocalGroups(member.Metadata.SelfId, groupSource, caller, node.Time).ListAsync(groups)
                 : null,
             query.Events is { } events ? new LocalEvents(member.Metadata, metrics.History, caller).List(events) : null,
             watch,

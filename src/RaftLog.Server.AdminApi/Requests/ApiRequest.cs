@@ -41,6 +41,8 @@ internal sealed class ApiRequest(
 
     internal ApiServices Services => services;
 
+    internal LagQueries Lags => new(services, caller);
+
     /// <summary>The metadata image at the time the request arrived.</summary>
     internal MetadataImage Image { get; } = services.Image;
 

@@ -39,7 +39,8 @@ internal sealed record ApiServices
 
     public required MirrorService Mirrors { get; init; }
 
-    public required LeaderOffsetFetcher HighWatermarks { get; init; }
+    /// <summary>Asks partition leaders for the inputs of lag figures.</summary>
+    public required GroupMetricsSource Lags { get; init; }
 
     public required BulkLimits Bulk { get; init; }
 

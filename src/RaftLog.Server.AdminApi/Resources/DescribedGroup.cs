@@ -1,6 +1,7 @@
 using RaftLog.Admin.Models;
 using RaftLog.Admin.Planning;
 using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -43,29 +44,31 @@ internal sealed record DescribedGroup(
             ?? await ShareGroupQueries.DescribeAsync(request, coordinator)
             ?? throw NotFound(request);
 
-        var kafkaRequest = new OffsetFetchRequest { GroupId = request.Name, Topics = null };
-        var response = await request.QueryAsync<OffsetFetchResponse>(coordinator, kafkaRequest, version: 7);
-        if (response.ErrorCode != ErrorCode.None)
-            throw Failed(request, response.ErrorCode);
-        foreach (var topic in response.Topics)
-        {
-            foreach (var row in topic.Partitions.Where(static row => row.CommittedOffset >= 0))
-                group.Offsets[new TopicPartition(topic.Name, row.PartitionIndex)] = row.CommittedOffset;
-        }
-
+        foreach (var (name, commit) in await request.Lags.ListCommitsAsync(request.Name, request.Aborted))
+            group.Offsets[name] = commit.Offset;
         return group;
     }
 
-    /// <summary>Finds the coordinator of the group named in the request path.</summary>
+    /// <summary>Finds the coordinator of a group; by default, of the group named in the request path.</summary>
     /// <exception cref="ApiException">The cluster has no groups, or the group has no coordinator now.</exception>
-    internal static NodeId CoordinatorOf(ApiRequest request)
+    internal static NodeId CoordinatorOf(ApiRequest request, string? group = null)
     {
-        if (!request.Services.Groups.TryLocate(request.Name, out var partition))
+        if (!request.Services.Groups.TryLocate(group ?? request.Name, out var partition))
             throw NotFound(request);
         var coordinator = Leaders.Of(request, partition);
         if (coordinator.IsNone)
-            throw Failed(request, ErrorCode.CoordinatorNotAvailable);
+            throw ApiException.Of(
+                ErrorCode.CoordinatorNotAvailable,
+                $"Group '{group ?? request.Name}' cannot be described"
+            );
         return coordinator;
+    }
+
+    /// <exception cref="ApiException">Some groups have no coordinator now.</exception>
+    internal static HashSet<NodeId> AllCoordinators(ApiRequest request)
+    {
+        var offsets = request.ExistingTopic(TopicNames.ConsumerOffsets);
+        return [.. offsets.Partitions.Select(each => Leaders.Require(request, offsets, each.Index))];
     }
 
     private static async Task<DescribedGroup?> DescribeClassicAsync(ApiRequest request, NodeId coordinator)

@@ -1,4 +1,4 @@
-using RaftLog.Admin;
+using RaftLog.Admin.Lag;
 using RaftLog.Admin.Models;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
@@ -11,7 +11,6 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// <summary>Handles the <c>groups</c> routes.</summary>
 internal static class GroupResource
 {
-    private static readonly TimeSpan EndOffsetsTimeout = TimeSpan.FromSeconds(2);
     private static readonly ApiParameter Sort = Paging.SortBy("lag", "members");
     private static readonly ApiParameter State = new(
         "state",
@@ -19,8 +18,12 @@ internal static class GroupResource
     );
     private static readonly ApiParameter Topic = new(
         "topic",
-        "Only groups that have committed offsets for this topic."
+        "Only groups that have committed offsets or assigned partitions in this topic."
     );
+    private static readonly ApiParameter Type = new("type", "Only groups of this protocol.")
+    {
+        AllowedValues = ["classic", "consumer", ShareGroupQueries.Type],
+    };
 
     internal static ApiRoute[] Routes(ApiJson json) =>
         [
@@ -33,6 +36,7 @@ internal static class GroupResource
                 Paging.Search,
                 State,
                 Topic,
+                Type,
                 Sort,
                 Paging.Size,
                 Paging.Token
@@ -52,6 +56,17 @@ internal static class GroupResource
                 json.MoveEffect,
                 OffsetResetter.ResetAsync
             ),
+            ApiRoute.Post(
+                "groups/{group}/redrive",
+                "redriveDeadLetters",
+                "Sends a share group's dead letters back to their topics, or previews that",
+                json.RedriveRequest,
+                json.RedriveReceipt,
+                RedriveResource.RunAsync
+            ) with
+            {
+                IsBulk = true,
+            },
         ];
 
     private static async Task<Page<GroupSummary>> ListAsync(ApiRequest request)
@@ -61,7 +76,8 @@ internal static class GroupResource
             request.Text(Paging.Search),
             request.Text(State),
             request.Text(Topic),
-            request.PagingBy(request.Text(Sort)!)
+            request.PagingBy(request.Text(Sort)!),
+            request.Text(Type)
         );
         var (reports, missing) = await request.GatherAsync(new BrokerReportRequest(Groups: query));
         var brokerPages = reports.Select(static report => report.Groups).OfType<PartialGroupPage>().ToList();
@@ -79,8 +95,11 @@ internal static class GroupResource
                 )
             );
 
-        // During a coordinator change, two brokers may report the same group.
-        var groups = brokerPages.SelectMany(static brokerPage => brokerPage.Items).DistinctBy(static group => group.Id);
+        // During a coordinator change, two brokers may report the same group. Earlier releases ignore the type.
+        var groups = brokerPages
+            .SelectMany(static brokerPage => brokerPage.Items)
+            .Where(group => (query.Type ?? group.Type) == group.Type)
+            .DistinctBy(static group => group.Id);
         var page = query.Paging.PageOf(
             groups,
             query.SortPositionOf,
@@ -109,53 +128,56 @@ internal static class GroupResource
             }
         }
 
-        var names = group
+        var positions = group
             .Offsets.Keys.Union(owners.Keys)
             .Union(group.Queues.Keys)
             .OrderBy(static name => name.Topic, StringComparer.Ordinal)
             .ThenBy(static name => name.Partition)
+            .Select(name => new ConsumerLag(name, group.PositionIn(name), null))
             .ToList();
-        using var timeout = new CancellationTokenSource(EndOffsetsTimeout, request.Services.Time);
-        var ends = await request.Services.HighWatermarks.FindAsync(names, timeout.Token);
-        var positions = names.ConvertAll(name =>
-        {
-            long? committed = group.Offsets.TryGetValue(name, out var offset) ? offset : null;
-            long? end = ends.TryGetValue(name, out var known) ? known : null;
-            var queue = group.Queues.GetValueOrDefault(name);
-            return new GroupPosition(
-                name.Topic,
-                name.Partition,
-                committed,
-                end,
-                queue.Lag ?? NullableMath.Lag(committed, end),
-                owners.GetValueOrDefault(name),
-                queue.Records
-            );
-        });
-        List<string> unknown =
-        [
-            .. positions
-                .Where(static each => each.EndOffset is null)
-                .Select(static each => $"{each.Topic}-{each.Partition}"),
-        ];
+        var isQueue = group.Type == ShareGroupQueries.Type;
+        var letters = request.Lags.CountDeadLettersAsync(isQueue ? [request.Name] : []);
+        var lags = positions.Select(await request.Lags.ReadAsync(positions)).ToList();
 
-        // A partition's leader stores a share group's start offset, so without a leader the offset is unknown, not
-        // absent.
-        var started = positions.Where(each =>
-            each.CommittedOffset is not null || (group.Type == ShareGroupQueries.Type && each.EndOffset is null)
-        );
+        // A share group has no lag in a partition until it has started there. Without a leader, that is unknown.
+        var counted = lags.FindAll(lag => !isQueue || lag.Position is not null || lag.Log is null);
+        var unknown = lags.Where(static lag => lag.Log is null).Select(static lag => $"{lag.Name}").ToList();
         return new GroupDetail(
             request.Name,
             group.Type,
             group.State,
             group.Coordinator.Value,
             group.Assignor.Length == 0 ? null : group.Assignor,
-            NullableMath.Sum(started.Select(static each => each.Lag)),
+            counted.Total()?.Exact,
             members,
-            positions,
+            lags.ConvertAll(lag => PositionOf(lag, owners.GetValueOrDefault(lag.Name), group)),
             unknown.Count == 0
                 ? []
-                : [new Gap(null, $"No leader reported the end offset of {ReplicaHealthSnapshot.FormatNames(unknown)}.")]
+                :
+                [
+                    new Gap(
+                        null,
+                        $"No leader reported the end offset of {ReplicaHealthSnapshot.FormatNames(unknown)}."
+                    ),
+                ],
+            counted.Total(),
+            counted.OldestAgeMs(),
+            lags.RetentionWarning(request.Name) is { } warning ? [warning] : [],
+            (await letters).GetValueOrDefault(request.Name)
         );
     }
+
+    private static GroupPosition PositionOf(ConsumerLag lag, string? member, DescribedGroup group) =>
+        new(
+            lag.Name.Topic,
+            lag.Name.Partition,
+            lag.Position?.Offset,
+            lag.Log?.End,
+            lag.Records.Exact,
+            member,
+            group.Queues.GetValueOrDefault(lag.Name).Records,
+            lag.Records,
+            lag.AgeMs,
+            lag.RetentionUsed
+        );
 }

@@ -1,5 +1,5 @@
 using Microsoft.AspNetCore.Http;
-using RaftLog.Admin;
+using RaftLog.Admin.Lag;
 using RaftLog.Admin.Models;
 using RaftLog.Admin.Planning;
 using RaftLog.Coordination.Metadata;
@@ -148,7 +148,7 @@ internal static class OffsetResetter
                 planned.To,
                 log.Start,
                 log.End,
-                from?.Unfinished ?? NullableMath.Lag(before, log.End),
+                from is null ? null : new ConsumerLag(name, from, log).Records.Exact,
                 log.End - planned.To,
                 planned.Skipped,
                 planned.Repeated,

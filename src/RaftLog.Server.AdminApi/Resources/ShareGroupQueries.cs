@@ -1,5 +1,6 @@
-using RaftLog.Admin;
+using RaftLog.Admin.Lag;
 using RaftLog.Admin.Models;
+using RaftLog.Admin.Planning;
 using RaftLog.Configs;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -52,7 +53,7 @@ internal static class ShareGroupQueries
         return group;
     }
 
-    /// <summary>Adds the topics and lag of the page's share groups, which their coordinators do not store.</summary>
+    /// <summary>Adds the figures of the page's share groups, which their coordinators do not store.</summary>
     internal static async Task<Page<GroupSummary>> CompleteAsync(ApiRequest request, Page<GroupSummary> page)
     {
         var byCoordinator = page
@@ -71,15 +72,23 @@ internal static class ShareGroupQueries
                 }
             })
         );
-        var topicsOf = responses
-            .SelectMany(static groups => groups)
-            .ToDictionary(static group => group.GroupId, static group => group.Topics);
+        var lagsOf = responses.SelectMany(static groups => groups).ToDictionary(static group => group.GroupId, LagsOf);
+        var letters = request.Lags.CountDeadLettersAsync(lagsOf.Keys);
+        var (complete, lettersOf) = (
+            await request.Lags.ReadAsync([.. lagsOf.Values.SelectMany(static lags => lags)]),
+            await letters
+        );
         return page with
         {
             Items =
             [
                 .. page.Items.Select(group =>
-                    topicsOf.TryGetValue(group.Id, out var topics) ? Complete(group, topics) : group
+                    lagsOf.TryGetValue(group.Id, out var lags)
+                        ? group.With([.. lags.Select(complete)]) with
+                        {
+                            DeadLetters = lettersOf.GetValueOrDefault(group.Id),
+                        }
+                        : group
                 ),
             ],
         };
@@ -122,18 +131,19 @@ internal static class ShareGroupQueries
             ?? response.ErrorCode;
     }
 
-    private static GroupSummary Complete(GroupSummary group, List<DescribeShareGroupOffsetsResponse.Topic> topics) =>
-        group with
-        {
-            Topics = topics.ConvertAll(static topic => topic.TopicName),
-            Lag = NullableMath.Sum(
-                topics
-                    .SelectMany(static topic => topic.Partitions)
-                    .Select(static row => row.ErrorCode == ErrorCode.None ? Math.Max(0, row.Lag) : (long?)null)
-            ),
-        };
+    /// <summary>
+    /// Lists the partitions in which the group has started, and those whose leader has not responded.
+    /// </summary>
+    internal static List<ConsumerLag> LagsOf(DescribeShareGroupOffsetsResponse.Group found) =>
+        [
+            .. from topic in found.Topics
+            from row in topic.Partitions
+            where row.StartOffset >= 0 || row.ErrorCode != ErrorCode.None
+            let position = row.StartOffset < 0 ? null : new GroupOffset(row.StartOffset, row.Lag)
+            select new ConsumerLag(new(topic.TopicName, row.PartitionIndex), position, null),
+        ];
 
-    private static async Task<List<DescribeShareGroupOffsetsResponse.Group>> ReadOffsetsAsync(
+    internal static async Task<List<DescribeShareGroupOffsetsResponse.Group>> ReadOffsetsAsync(
         ApiRequest request,
         NodeId coordinator,
         IEnumerable<string> ids

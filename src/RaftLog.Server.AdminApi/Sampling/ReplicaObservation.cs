@@ -1,5 +1,6 @@
 using RaftLog.Admin.Models;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Lag;
 using RaftLog.Server.KafkaApi.Taps;
 
 namespace RaftLog.Server.AdminApi.Sampling;
@@ -68,11 +69,3 @@ internal sealed record LeaderObservation(
 /// <param name="Offset">The transaction's first offset.</param>
 /// <param name="Silence">The time since the producer last wrote to the partition.</param>
 internal sealed record OpenTransaction(long ProducerId, long Offset, TimeSpan Silence);
-
-/// <summary>The first record at or after an offset that a read_committed consumer would receive.</summary>
-/// <param name="Offset">
-/// The record's offset, or null if only markers, aborted records or an open transaction remain.
-/// </param>
-/// <param name="Age">The age of the record's batch, from its maximum timestamp.</param>
-/// <param name="IsUnreadable">True if the record cannot be read from disk.</param>
-internal sealed record NextRecord(long? Offset, TimeSpan? Age = null, bool IsUnreadable = false);

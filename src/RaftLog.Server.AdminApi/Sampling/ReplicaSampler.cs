@@ -1,6 +1,6 @@
-using RaftLog.Primitives;
 using RaftLog.Replication.Partitions;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Lag;
 using RaftLog.Server.KafkaApi.Taps;
 using RaftLog.Server.Mirroring;
 
@@ -90,7 +90,7 @@ internal sealed class ReplicaSampler(
     private async Task FindUnreadAsync()
     {
         if (readFrom is { } from && first.Leads)
-            _unread = await NextRecordSearch.RunAsync(blocking, partition, new Offset(from), NowMs);
+            _unread = await blocking.TryRunAsync(() => NextRecordSearch.Find(partition, new(from), NowMs));
     }
 
     private async Task<OpenTransaction?> FindOpenTransactionAsync()

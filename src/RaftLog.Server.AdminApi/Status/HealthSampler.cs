@@ -42,6 +42,9 @@ internal sealed class HealthSampler(ApiServices services)
                 select (finding.Code, finding.Severity == Severity.Error),
             ],
             partitions.Count(static each => each.Condition == PartitionCondition.Leaderless)
-        );
+        )
+        {
+            IsConfirmed = services.Cluster.IsController,
+        };
     }
 }

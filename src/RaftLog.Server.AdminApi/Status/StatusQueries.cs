@@ -1,5 +1,6 @@
 using System.Text.Json;
 using RaftLog.Admin.Health;
+using RaftLog.Admin.Lag;
 using RaftLog.Admin.Status;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
@@ -38,12 +39,44 @@ internal static class StatusQueries
                 null
             );
 
+        var report = query.Lag is { } lag
+            ? await ReportLagAsync(services, caller, lag)
+            : await ReportAsync(services, caller, image, query);
+        return (MetadataResult.Done, JsonSerializer.SerializeToUtf8Bytes(report, StatusJson.Default.StatusReport));
+    }
+
+    private static async Task<StatusReport> ReportLagAsync(ApiServices services, Caller caller, LagQuery query)
+    {
+        var (lags, controller) = (new LagQueries(services, caller), services.Cluster.Controller);
+        List<UnreadPosition> positions = [.. query.Positions.Take(LagQuery.ItemsMax).OfType<UnreadPosition>()];
+        var letters = lags.CountDeadLettersAsync(query.Queues.Take(LagQuery.ItemsMax).OfType<string>());
+        var unread = await lags.FindUnreadAsync(positions);
+        return new(
+            controller.IsNone ? null : controller.Value,
+            !controller.IsNone,
+            [],
+            null,
+            [],
+            new Dictionary<string, List<PartitionStatusReport>>()
+        )
+        {
+            Lag = new(positions.ConvertAll(unread.GetValueOrDefault), await letters),
+        };
+    }
+
+    private static async Task<StatusReport> ReportAsync(
+        ApiServices services,
+        Caller caller,
+        MetadataImage image,
+        StatusQuery query
+    )
+    {
         // A client without Describe on the cluster gets this broker's own view, and causes no inter-broker calls.
         var isOperator = caller.IsAuthorized(AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName);
         var withBrokers = isOperator && query.Brokers;
         var cluster = await LiveClusterState.CollectAsync(
             services,
-            client,
+            caller.Client,
             image,
             image.Brokers.Values.Where(broker => isOperator || broker.Id == services.Cluster.SelfId),
             new BrokerReportRequest(
@@ -59,7 +92,7 @@ internal static class StatusQueries
             )
             .ToDictionary(static topic => topic.Name, topic => PartitionsOf(cluster, topic));
         var all = withBrokers ? cluster.PartitionsOf(image.TopicsByName.Values) : [];
-        var report = new StatusReport(
+        return new StatusReport(
             cluster.Controller,
             cluster.HasMetadataQuorum,
             withBrokers ? image.MetadataVoters : [],
@@ -81,7 +114,6 @@ internal static class StatusQueries
                 .Reports.Where(static each => each.RestartBlockers is not null)
                 .ToDictionary(static each => each.Broker, static each => each.RestartBlockers ?? []),
         };
-        return (MetadataResult.Done, JsonSerializer.SerializeToUtf8Bytes(report, StatusJson.Default.StatusReport));
     }
 
     private static List<PartitionStatusReport> PartitionsOf(LiveClusterState cluster, TopicImage topic)

@@ -135,6 +135,11 @@ internal enum PeerCallKind : byte
     ReadPartitionStarts = 43,
 
     /// <summary>
+    /// Reads the age of groups' first unread records from a leader. Earlier releases reject this call.
+    /// </summary>
+    DescribeUnread = 44,
+
+    /// <summary>
     /// To a leader: list or discard a partition's corrupt ranges. Earlier releases reject this call, and the admin API
     /// returns 503.
     /// </summary>

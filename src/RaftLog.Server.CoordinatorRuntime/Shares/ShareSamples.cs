@@ -23,9 +23,11 @@ internal static class ShareSamples
             InFlight = group.Locked,
             Waiting = group.Waiting,
             PendingDeadLetters = group.Archiving,
-            OldestAgeMs = group.OldestAgeMsAt(partition.Status.HighWatermark, unixMs) ?? 0,
+            OldestAgeMs = group.OldestAgeMsAt(partition.Status.HighWatermark, unixMs),
             IsWaitingFull = group.IsWaitingFull,
             Generation = (partition.Status.LeaderEpoch, group.Epoch),
+            Deliveries =
+                group.Totals.Accepted + group.Totals.Redelivered + group.Totals.DeadLettered + group.Totals.Discarded,
             Totals =
             [
                 ("accepted", group.Totals.Accepted),

@@ -11,6 +11,7 @@ using RaftLog.Server.AdminApi.Serving;
 using RaftLog.Server.AdminApi.Status;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Elections;
+using RaftLog.Server.Cluster.Lag;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Cluster.Node;
@@ -111,8 +112,8 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var shares = new ShareStateService(coordinators, _groups, node.Host.SuspectLocks, node.PeerCalls, node.Time);
         shares.Register(node.Calls);
         metrics.Shares.ReadFrom(() => ShareSamples.Of(node.Partitions, node.Calendar.GetUtcNow()));
-        highWatermarks.Register(node.Calls);
-        metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, highWatermarks));
+        var groupSource = ServeLags(node, member.Metadata, highWatermarks, _groups);
+        metrics.Groups.ReadLagsFrom(groupSource);
         var handlers = Tuning.Handlers(
             CreateHandlerServices(node, member, coordinators, _groups, _transactions, shares, metrics, loggers)
         );
@@ -122,7 +123,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var connections = _connections = CreateConnections(node, handlers, metrics, loggers);
         _authorizer = handlers.Authorizer;
         _mirrors = CreateMirrors(node, member.Metadata, _groups, shares, connections.Apis, metrics, loggers);
-        _apiServices = CreateAdminApi(node, member, handlers, connections.Apis, highWatermarks, restart, metrics);
+        _apiServices = CreateAdminApi(node, member, handlers, connections.Apis, groupSource, restart, metrics);
         metrics.Health.ReadFrom(new HealthSampler(_apiServices).SampleAsync);
         if (!node.IsStandalone)
         {
@@ -394,12 +395,30 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         return mirrors;
     }
 
+    private static GroupMetricsSource ServeLags(
+        BrokerNode node,
+        ClusterMetadata cluster,
+        LeaderOffsetFetcher offsets,
+        GroupCoordinator groups
+    )
+    {
+        var lags = new LagReader(
+            cluster.SelfId,
+            offsets,
+            new(node.Partitions, node.Blocking, node.Calendar),
+            node.PeerCalls
+        );
+        offsets.Register(node.Calls);
+        lags.Register(node.Calls);
+        return new(groups, lags, cluster, node.Calendar);
+    }
+
     private ApiServices CreateAdminApi(
         BrokerNode node,
         ClusterMember member,
         HandlerServices handlers,
         ApiTable apis,
-        LeaderOffsetFetcher highWatermarks,
+        GroupMetricsSource groupSource,
         IRestartPermission restart,
         BrokerMetrics metrics
     )
@@ -420,17 +439,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Calls = new ClientCalls(selfId, apis, handlers.Quotas, node.PeerCalls, node.Calls, node.Time),
             Reports = new BrokerReports(
                 selfId,
-                new LocalReporter(
-                    node,
-                    member,
-                    callers,
-                    sampler,
-                    handlers.Groups,
-                    highWatermarks,
-                    mirrors,
-                    restart,
-                    metrics
-                ),
+                new LocalReporter(node, member, callers, sampler, groupSource, mirrors, restart, metrics),
                 node.PeerCalls,
                 node.Calls,
                 node.Time
@@ -444,7 +453,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
                 node.Calls,
                 node.Time
             ),
-            HighWatermarks = highWatermarks,
+            Lags = groupSource,
             Mirrors = mirrors,
             Schemas = _schemas!, // CreateHandlerServices has set it.
             Bulk = new BulkLimits(node.Limits.Memory.AdminRequestBytes, node.Limits.Memory.AdminRequests),

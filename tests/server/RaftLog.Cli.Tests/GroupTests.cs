@@ -57,7 +57,7 @@ public class GroupTests(LiveCluster live)
             ("null", "null"),
             (group.GetProperty("lag").GetRawText(), group.GetProperty("members")[0].GetProperty("lag").GetRawText())
         );
-        Assert.Contains("LAG -", (await scene.DoAsync("group describe billing")).Rows);
+        Assert.Contains("LAG 0..6", (await scene.DoAsync("group describe billing")).Rows);
     }
 
     [Fact]

@@ -31,6 +31,52 @@ public class QueueTests(LiveCluster live)
         Assert.Equal((1, "k4", "order 4", 0), (record.Partition, record.Key, record.Value, record.Headers.Count));
     }
 
+    [Theory]
+    [InlineData(true, "delete")]
+    [InlineData(false, "delete")]
+    [InlineData(true, "compact")]
+    public async Task Dead_letters_are_counted_until_the_admin_API_sends_them_back(bool copiesRecords, string policy)
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await PrepareAsync(scene);
+        await scene.DoAsync($"topic config set orders cleanup.policy={policy} --yes");
+        await scene.DoAsync($"group config set mailers errors.deadletterqueue.copy.record.enable={copiesRecords}");
+        await WorkAsync(
+            scene,
+            until: static rows => rows.Contains("LAG 0") && rows.Contains("DEAD-LETTERS 6"),
+            static job => job.RejectAsync()
+        );
+
+        Assert.Equal(6, await RedriveAsync(new { dryRun = true }));
+        Assert.Equal(0, await RedriveAsync(new { reason = "no such reason" }));
+        Assert.Equal(1, await RedriveAsync(new { count = 1, discard = true }));
+        Assert.Equal(2, await RedriveAsync(new { count = 2 }));
+        Assert.Contains("DEAD-LETTERS 3", (await scene.DoAsync("queue describe mailers")).Rows);
+        await scene.DoAsync("queue redrive mailers --yes");
+
+        Assert.Equal(0, await RedriveAsync(new { }));
+        var rows = (await scene.DoAsync("queue describe mailers")).Rows;
+        Assert.Contains("DEAD-LETTERS 0", rows);
+        Assert.Contains("LAG 5", rows);
+        var sent = (await scene.DoAsync(@"consume orders --from @2 --until end -f %p,%k,%v%h\n")).Rows;
+        Assert.Equal(5, sent.Intersect(Enumerable.Range(0, 6).Select(static i => $"{i % 3},k{i},order {i}")).Count());
+
+        async Task<int> RedriveAsync(object body) =>
+            (await live.PostAsync(scene.Own("groups/mailers/redrive"), body)).GetProperty("letters").GetInt32();
+    }
+
+    [Fact]
+    public async Task The_letters_in_a_shared_topic_are_only_bounded()
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await PrepareAsync(scene);
+        await scene.DoAsync("group config set billing errors.deadletterqueue.topic.name=dlq.mailers");
+
+        await WorkAsync(scene, until: static rows => rows.Contains("LAG 0"));
+
+        Assert.Contains("DEAD-LETTERS 0..1", (await scene.DoAsync("queue describe mailers")).Rows);
+    }
+
     [Fact]
     public async Task Group_verbs_reset_and_delete_a_queue_and_creating_it_again_keeps_its_progress()
     {
@@ -59,7 +105,7 @@ public class QueueTests(LiveCluster live)
 
         await scene.DoAsync(cause);
         await WorkAsync(scene, until: static rows =>
-            rows.Contains("LAG 1") && rows.Any(static row => row.EndsWith("LETTERS 1", StringComparison.Ordinal))
+            rows.Contains("LAG 1") && rows.Any(static row => row.EndsWith("-DEAD-LETTERS 1", StringComparison.Ordinal))
         );
 
         await ExplainOutput.ByAsync(scene.Shell, scene.Own("group mailers"), "deadLettersBlocked");

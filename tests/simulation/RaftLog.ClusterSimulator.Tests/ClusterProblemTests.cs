@@ -21,6 +21,27 @@ public sealed class ClusterProblemTests
         });
 
     [Fact]
+    public Task A_broker_that_is_cut_off_exports_its_view_as_unconfirmed() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await ScenarioCluster.FormedAsync(3);
+            await cluster.CreateAsync("orders", 1, 2, 3);
+
+            cluster.CutOff(3, [1, 2], TimeSpan.FromMinutes(10));
+
+            await ExportsAsync(cluster, "raftlog_partitions_leader_unknown 1");
+            await ExportsAsync(
+                cluster,
+                """raftlog_cluster_problems{problem="noController",severity="unconfirmed"} 1"""
+            );
+            await ExportsAsync(cluster, "raftlog_partitions_leaderless 0", times: 2);
+            Assert.DoesNotMatch(
+                "severity=\"error\"|\nraftlog_(partitions_leaderless|cluster_offline)",
+                (await cluster[3].GetAsync("/metrics")).Text
+            );
+        });
+
+    [Fact]
     public Task Differing_defaults_have_a_metric_until_they_agree() =>
         SimulateAsync(async () =>
         {

@@ -48,6 +48,25 @@ public sealed class TieringTests
         });
 
     [Fact]
+    public Task The_age_of_an_evicted_unread_record_is_a_lower_bound_that_needs_no_read_of_the_store() =>
+        SimulateAsync(async () =>
+        {
+            var (store, cluster) = (new MemoryObjectStore(), new ScenarioCluster(seeds: 0));
+            var broker = await StartAsync(cluster, 1, store);
+            await cluster.Operator.CreateTopicAsync("t", partitions: 1, replicas: 1);
+            await cluster.ProduceAsync("t");
+            await cluster.Operator.CommitAsync("g", new("t", 0), 0);
+            await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(2));
+            Assert.Contains(broker.Node.Host.Partitions, static each => each.Tiering.HasEvictedRecords);
+            store.Intercept = static (_, _, cancellationToken) =>
+                new TaskCompletionSource().Task.WaitAsync(cancellationToken);
+
+            var (_, text) = await broker.GetAsync("/metrics");
+
+            Assert.Matches("""raftlog_group_lag_seconds\{group="g",exact="false"\} 12\d""", text);
+        });
+
+    [Fact]
     public Task A_follower_serves_evicted_records_and_evicts_nothing_that_its_store_lacks() =>
         SimulateAsync(async () =>
         {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -353,6 +354,15 @@ internal sealed class ClassicGroup(string id) : Group(id)
     /// If the consumers' subscriptions cannot be parsed, the group counts as subscribed to every topic.
     /// </summary>
     internal override bool IsSubscribedTo(string topic) => _subscribedTopics?.Contains(topic) ?? IsConsumerGroup;
+
+    /// <summary>Like DescribeGroups, reports no assignment during a rebalance.</summary>
+    internal override IEnumerable<TopicPartition> AssignedPartitions(TopicView topics) =>
+        from member in Members
+        where IsConsumerGroup && State == ClassicGroupState.Stable
+        from topic in EmbeddedConsumerProtocol.ReadAssignment(member.Assignment)?.AssignedPartitions ?? []
+        where topics.TryGet(topic.Topic, out _)
+        from partition in topic.Partitions
+        select new TopicPartition(topic.Topic, partition);
 
     internal override long? RetentionStartMs(CommittedOffset committed)
     {

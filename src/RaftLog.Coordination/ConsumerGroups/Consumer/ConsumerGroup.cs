@@ -171,6 +171,15 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     internal override bool IsSubscribedTo(string topic) =>
         _members.Values.Any(member => TopicsOf(member).Contains(topic, StringComparer.Ordinal));
 
+    internal override IEnumerable<TopicPartition> AssignedPartitions(TopicView topics)
+    {
+        foreach (var each in _members.Values.SelectMany(static member => member.Current.Assigned.Partitions.ToArray()))
+        {
+            if (topics.TryGet(each.TopicId, out var topic))
+                yield return new(topic.Name, each.Partition);
+        }
+    }
+
     /// <summary>
     /// The timestamp of the group's last record other than an offset, in Unix ms. In an empty group, that is when the
     /// last member left.

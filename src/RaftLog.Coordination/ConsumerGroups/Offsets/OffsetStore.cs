@@ -12,11 +12,10 @@ namespace RaftLog.Coordination.ConsumerGroups.Offsets;
 /// </remarks>
 internal sealed class OffsetStore
 {
-    private readonly Dictionary<string, Dictionary<string, Dictionary<int, StoredOffset>>> _groups = new(
-        StringComparer.Ordinal
-    );
+    private readonly Dictionary<string, GroupOffsets> _groups = new(StringComparer.Ordinal);
     private readonly PendingOffsets _pending = new();
     private long _replayed;
+    private long _electedPlace;
 
     internal int Count { get; private set; }
 
@@ -26,6 +25,15 @@ internal sealed class OffsetStore
         && rows.TryGetValue(partition, out var stored)
             ? stored.Committed
             : null;
+
+    /// <summary>Notes that the records so far precede the log's unclean election.</summary>
+    internal void MarkElected() => _electedPlace = _replayed;
+
+    /// <summary>True if the election may have lost later commits of this offset.</summary>
+    internal bool PrecedesElection(in OffsetKey key) => TryGet(key, out var stored) && stored.Place <= _electedPlace;
+
+    /// <summary>Returns the time of a group's latest commit; 0 if it has no offset.</summary>
+    internal long CommittedAtMs(string groupId) => _groups.GetValueOrDefault(groupId)?.CommittedAtMs ?? 0;
 
     /// <summary>True if an open transaction has a pending offset for this partition.</summary>
     internal bool IsUnstable(string groupId, string topic, int partition) =>
@@ -133,7 +141,8 @@ internal sealed class OffsetStore
     private void Put(in OffsetKey key, in StoredOffset stored)
     {
         if (!_groups.TryGetValue(key.GroupId, out var topics))
-            _groups.Add(key.GroupId, topics = new(StringComparer.Ordinal));
+            _groups.Add(key.GroupId, topics = []);
+        topics.CommittedAtMs = Math.Max(topics.CommittedAtMs, stored.Committed.CommittedAtMs);
         if (!topics.TryGetValue(key.Topic, out var rows))
             topics.Add(key.Topic, rows = []);
         if (!rows.ContainsKey(key.Partition))
@@ -155,6 +164,12 @@ internal sealed class OffsetStore
         topics.Remove(topic);
         if (topics.Count == 0)
             _groups.Remove(groupId);
+    }
+
+    /// <summary>A group's offsets by topic and partition.</summary>
+    private sealed class GroupOffsets() : Dictionary<string, Dictionary<int, StoredOffset>>(StringComparer.Ordinal)
+    {
+        internal long CommittedAtMs { get; set; }
     }
 }
 

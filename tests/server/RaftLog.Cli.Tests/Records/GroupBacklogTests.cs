@@ -133,7 +133,7 @@ public class GroupBacklogTests(LiveCluster live)
         await scene.DoAsync("group seek payments --to-group billing -p 0 -p 2 --yes");
 
         await scene.Shell.UntilAsync("group list", list =>
-            list.Rows.Any(row => row.Split(' ') is [var group, _, _, "0", "2"] && group == scene.Payments)
+            list.Rows.Any(row => row.Split(' ') is [var group, _, _, "0", "2", ..] && group == scene.Payments)
         );
         (await scene.RunAsync("group seek payments --to-group alice --yes")).Fails(ExitCode.NotFound);
         (await scene.RunAsync("group seek payments --to-group billing -p 9 --yes")).Fails(

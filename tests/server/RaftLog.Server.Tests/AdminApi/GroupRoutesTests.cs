@@ -107,10 +107,14 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
         foreach (var api in cluster.All)
         {
             var group = await api.GetAsync<GroupDetail>("groups/joiner");
-            Assert.Equal(("consumer", 6, "raw"), (group.Type, group.Lag, Assert.Single(group.Members).ClientId));
+            Assert.Equal(("consumer", "raw"), (group.Type, Assert.Single(group.Members).ClientId));
+            Assert.Equal((null, new CountRange(6, 16)), (group.Lag, group.LagRange));
             Assert.Equal(
-                [new GroupPosition("joined", 0, 4, 10, 6, "m"), new GroupPosition("joined", 1, null, 10, null, "m")],
-                group.Positions
+                [
+                    new GroupPosition("joined", 0, 4, 10, 6, "m", LagRange: new(6, 6)),
+                    new GroupPosition("joined", 1, null, 10, null, "m", LagRange: new(0, 10)),
+                ],
+                group.Positions.Select(static each => each with { LagMs = null, RetentionUsed = null })
             );
         }
 

@@ -205,7 +205,7 @@ public sealed class StandaloneBrokerTests
             return metrics.Contains("raftlog_disk_full{", StringComparison.Ordinal);
         });
 
-        Assert.InRange(metrics.Split('\n').Count(static line => line.Length > 0 && line[0] != '#'), 50, 176);
+        Assert.InRange(metrics.Split('\n').Count(static line => line.Length > 0 && line[0] != '#'), 50, 184);
     }
 
     [Fact]

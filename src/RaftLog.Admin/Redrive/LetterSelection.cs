@@ -1,4 +1,4 @@
-namespace RaftLog.Cli.Queues.Redrive;
+namespace RaftLog.Admin.Redrive;
 
 /// <summary>The conditions that a letter must all meet. An empty list or null accepts every letter.</summary>
 internal sealed record LetterSelection(

@@ -1,4 +1,6 @@
-namespace RaftLog.Cli.Queues.Redrive;
+using RaftLog.Admin.Models;
+
+namespace RaftLog.Admin.Redrive;
 
 /// <summary>Counts the letters that a run finishes, and by reason those that it leaves out.</summary>
 internal sealed class RedriveReport
@@ -19,13 +21,8 @@ internal sealed class RedriveReport
             )
         );
 
-    internal IEnumerable<Row> Rows =>
-        _reasons.Select(static r => new Row
-        {
-            { "letters", r.Value.Letters },
-            { "first", r.Value.First },
-            { "reason", r.Key },
-        });
+    internal List<LeftOutLetters> Reasons =>
+        [.. _reasons.Select(static r => new LeftOutLetters(r.Value.Letters, r.Value.First, r.Key))];
 
     internal void Add(ResolvedLetter result)
     {

@@ -1,16 +1,16 @@
-using RaftLog.Cli.Groups;
-using RaftLog.Client.Reading;
 using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
 
-namespace RaftLog.Cli.Queues.Redrive;
+namespace RaftLog.Admin.Redrive;
 
 /// <summary>
 /// Sends a group's selected dead letters back to their partitions, or discards them. A letter is finished only after
 /// its record is acknowledged, so an interrupted run may repeat one chunk, and a letter that is left out stays for the
 /// next run.
 /// </summary>
-internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, string group, string topic)
+internal sealed class DeadLetterRedrive(IRedriveCluster cluster, string group, string topic)
 {
     private const int LettersPerCommit = 200;
 
@@ -37,22 +37,20 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
         return report;
     }
 
-    internal async Task<RedriveReport> RunAsync(int countMax)
+    /// <param name="runId">A random id for the lock.</param>
+    /// <param name="onLocked">
+    /// Called once if another redrive is running. This one then waits, unless the call throws.
+    /// </param>
+    internal async Task<RedriveReport> RunAsync(int countMax, Guid runId, Action onLocked)
     {
-        await using var exclusive = new RedriveLock(client, ProgressGroup, topic);
-        await exclusive.AcquireAsync(
-            () =>
-                run.Terminal.WriteInfo(
-                    $"Waiting for another redrive of group {group}. A killed run blocks until its session expires, by default after 45 s."
-                ),
-            run.Token
-        );
-        await using var producer = Sources is null ? null : new LetterProducer(client, Sources, run.Token);
+        await using var exclusive = new RedriveLock(cluster, ProgressGroup, topic, runId);
+        await exclusive.AcquireAsync(onLocked, cluster.Token);
+        var producer = Sources is null ? null : new LetterProducer(cluster, Sources);
         var (report, progress) = (new RedriveReport(), await ReadProgressAsync());
         await foreach (var chunk in ReadChunksAsync(progress, () => countMax - report.Finished))
         {
             CheckRoom(progress, chunk, report);
-            await exclusive.ConfirmAsync(run.Token);
+            await exclusive.ConfirmAsync(cluster.Token);
             foreach (var result in producer is null ? chunk : await producer.SendAsync(chunk))
             {
                 report.Add(result);
@@ -80,10 +78,10 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
             );
             try
             {
-                await exclusive.CommitAsync(offsets, run.Token);
+                await exclusive.CommitAsync(offsets, cluster.Token);
                 return;
             }
-            catch (RaftLogException e) when (e.ErrorCode == ErrorCode.OffsetMetadataTooLarge && lengthMax > 0)
+            catch (Exception e) when (cluster.ErrorOf(e)?.Code == ErrorCode.OffsetMetadataTooLarge && lengthMax > 0)
             {
                 // The next attempt omits more.
             }
@@ -92,9 +90,9 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
 
     private async Task<Dictionary<int, FinishedLetters>> ReadProgressAsync()
     {
-        var commits = await new GroupCommits(client, ProgressGroup).ListAsync(run.Token);
-        var starts = await client.Admin.ListOffsetsAsync(topic, Position.Earliest, run.Token);
-        var ends = await client.Admin.ListOffsetsAsync(topic, Position.End, run.Token);
+        var commits = await cluster.ListCommitsAsync(ProgressGroup);
+        var starts = await cluster.ListOffsetsAsync(topic, LogBound.Start);
+        var ends = await cluster.ListOffsetsAsync(topic, LogBound.HighWatermark);
         Dictionary<int, FinishedLetters> progress = [];
         foreach (var (partition, start) in starts)
         {
@@ -105,25 +103,27 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
             }
             catch (FormatException e)
             {
-                throw new CliException(
-                    ExitCode.Failed,
+                throw new RedriveException(
                     "Nothing was sent.",
                     $"The offset metadata of group {ProgressGroup} in {topic}-{partition} is corrupt: {e.Message}",
                     "Reset that group with raftlog group seek."
-                );
+                )
+                {
+                    IsCorruption = true,
+                };
             }
 
             if (progress[partition].End > ends.GetValueOrDefault(partition, long.MaxValue))
-                throw new CliException(
-                    ExitCode.Conflict,
+                throw new RedriveException(
                     "Nothing was sent.",
                     $"Group {ProgressGroup} has finished letters up to offset {progress[partition].End - 1}, but {topic}-{partition} ends at offset {ends[partition]}. The partition has lost letters, as in a restore, and new letters would count as finished.",
                     ResetAdvice(partition)
                 );
             await CheckSentAsync(partition, progress[partition]);
             if (progress[partition].UnfinishedBelow(start) is > 0 and var deleted && _reportedDeletions.Add(partition))
-                run.Terminal.WriteLines(
-                    $"Up to {DisplayFormat.Count(deleted, "dead letter")} below offset {start} of {topic}-{partition} cannot be sent: retention or DeleteRecords removed them before a redrive. To keep letters, run: raftlog topic config set {topic} retention.ms=-1 retention.bytes=-1"
+                cluster.Report(
+                    $"Up to {DisplayFormat.Count(deleted, "dead letter")} below offset {start} of {topic}-{partition} cannot be sent: retention or DeleteRecords removed them before a redrive. To keep letters, run: raftlog topic config set {topic} retention.ms=-1 retention.bytes=-1",
+                    isWarning: true
                 );
             progress[partition].Add(0, start);
         }
@@ -136,14 +136,14 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
     {
         foreach (var sent in finished.Sent)
         {
-            var isLost = Sources is null ? false : await Sources.IsLostAsync(sent, run.Token);
+            var isLost = Sources is null ? false : await Sources.IsLostAsync(sent);
             if (isLost is null && _unreadableTopics.Add(sent.Topic))
-                run.Terminal.WriteLines(
-                    $"Warning: without Read on topic {sent.Topic}, the command cannot check that earlier redrives' records still exist. After a restore or failover, reset the group {ProgressGroup}."
+                cluster.Report(
+                    $"Warning: without Read on topic {sent.Topic}, the command cannot check that earlier redrives' records still exist. After a restore or failover, reset the group {ProgressGroup}.",
+                    isWarning: true
                 );
             if (isLost == true)
-                throw new CliException(
-                    ExitCode.Conflict,
+                throw new RedriveException(
                     "Nothing was sent.",
                     $"An earlier redrive wrote offset {sent.Offset} of {sent.Topic}-{sent.Partition}, but that record is gone. The partition has lost records, as in a restore, and their letters count as finished.",
                     ResetAdvice(partition)
@@ -163,25 +163,12 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
         Func<int> remaining
     )
     {
-        _ends ??= await OffsetLookup.FindAsync(
-            client.Core,
-            topic,
-            Position.End,
-            run.Token,
-            isolation: Isolation.ReadCommitted
-        );
+        _ends ??= await cluster.ListOffsetsAsync(topic, LogBound.LastStable);
         var next = progress.ToDictionary(static p => p.Key, static p => p.Value.FirstUnfinished);
-        var compaction = Sources is null ? null : new CompactionCheck(run, client, group);
+        var compaction = Sources is null ? null : new CompactionCheck(cluster, group);
         List<DeadLetter> chunk = [];
         var (records, letters) = (0L, 0L);
-        await using var reader = client.CreateReader<byte[], byte[]>(topic);
-        await foreach (
-            var record in reader.ReadAsync(
-                Position.AtOffsets(next.ToDictionary()),
-                Position.AtOffsets(_ends),
-                run.Token
-            )
-        )
+        await foreach (var record in cluster.ReadAsync(topic, next.ToDictionary(), _ends, isReadCommitted: true))
         {
             if (remaining() == 0)
                 break;
@@ -198,8 +185,9 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
         }
 
         if (records > 0 && letters == 0)
-            run.Terminal.WriteInfo(
-                $"Found no dead letter of group {group} among {DisplayFormat.Count(records, "record")} of {topic}. Check the group and --dead-letters."
+            cluster.Report(
+                $"Found no dead letter of group {group} among {DisplayFormat.Count(records, "record")} of {topic}. Check the group and --dead-letters.",
+                isWarning: false
             );
         if (chunk.Count > 0)
             yield return await ResolveAsync(chunk, compaction);
@@ -208,7 +196,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
     private async Task<List<ResolvedLetter>> ResolveAsync(List<DeadLetter> letters, CompactionCheck? compaction) =>
         Sources is null || compaction is null
             ? letters.ConvertAll(static letter => new ResolvedLetter(letter, default, null))
-            : await compaction.ApplyAsync(await Sources.ResolveAsync(letters, run.Token));
+            : await compaction.ApplyAsync(await Sources.ResolveAsync(letters));
 
     /// <summary>Fails before a chunk is sent whose progress could not be committed.</summary>
     private void CheckRoom(Dictionary<int, FinishedLetters> progress, List<ResolvedLetter> chunk, RedriveReport report)
@@ -220,8 +208,7 @@ internal sealed class DeadLetterRedrive(Invocation run, RaftLogClient client, st
         {
             var finished = progress[offsets.Key];
             if (finished.MetadataLengthWith(offsets) > Math.Max(MetadataLengthMax, finished.MetadataLengthWith([])))
-                throw new CliException(
-                    ExitCode.Conflict,
+                throw new RedriveException(
                     $"Stopped after {DisplayFormat.Count(report.Finished, "dead letter")}.",
                     $"Finished and unfinished letters alternate too often in {topic}-{offsets.Key} for an offset commit to store them.",
                     "Send or discard the older letters that remain, and repeat the command."

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
+using RaftLog.Protocol;
 using RaftLog.Records;
 
-namespace RaftLog.Cli.Queues.Redrive;
+namespace RaftLog.Admin.Redrive;
 
 /// <summary>Writes the records of resolved letters to their source partitions.</summary>
-internal sealed class LetterProducer(RaftLogClient client, LetterSources sources, CancellationToken ct)
-    : IAsyncDisposable
+internal sealed class LetterProducer(IRedriveCluster cluster, LetterSources sources)
 {
     /// <summary>
     /// Every consumer can read gzip. A record may fit its topic only as its producer sent it: gzip enlarges random
@@ -18,14 +18,7 @@ internal sealed class LetterProducer(RaftLogClient client, LetterSources sources
         CompressionCodec.Zstd,
     ];
 
-    private readonly Dictionary<CompressionCodec, Producer<byte[]?, byte[]?>> _producers = [];
     private readonly ConcurrentDictionary<ResolvedLetter, long> _offsets = new(ReferenceEqualityComparer.Instance);
-
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var producer in _producers.Values)
-            await producer.DisposeAsync();
-    }
 
     /// <summary>Returns the letters, with a problem for each record that was not acknowledged.</summary>
     internal async Task<List<ResolvedLetter>> SendAsync(List<ResolvedLetter> chunk)
@@ -48,7 +41,7 @@ internal sealed class LetterProducer(RaftLogClient client, LetterSources sources
             }
 
             var source = result.Letter.Source.GetValueOrDefault();
-            var problem = $"Writing to {source.Topic}-{source.Partition} failed: {failure.Problem.Description}";
+            var problem = $"Writing to {source.Topic}-{source.Partition} failed: {failure.Description}";
             results.Add(result with { Problem = problem });
             if (!IsRefusal(failure))
                 sources.MarkFailed(source, problem);
@@ -62,14 +55,14 @@ internal sealed class LetterProducer(RaftLogClient client, LetterSources sources
             && chunk.Where((later, i) => i > index && later.CompactionKey == key && !IsRefusal(failures[i])).Any();
     }
 
-    private static bool IsRefusal(RaftLogException? e) => e?.ErrorCode is ErrorCode.InvalidRecord || IsTooLarge(e);
+    private static bool IsRefusal(CallError? e) => e?.Code is ErrorCode.InvalidRecord || IsTooLarge(e);
 
-    private static bool IsTooLarge(RaftLogException? e) =>
-        e?.ErrorCode is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge;
+    private static bool IsTooLarge(CallError? e) =>
+        e?.Code is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge;
 
-    private async Task<RaftLogException?> TrySendAloneAsync(ResolvedLetter result)
+    private async Task<CallError?> TrySendAloneAsync(ResolvedLetter result)
     {
-        RaftLogException? failure = null;
+        CallError? failure = null;
         foreach (var codec in Codecs)
         {
             failure = await TrySendAsync(result, codec);
@@ -80,21 +73,18 @@ internal sealed class LetterProducer(RaftLogClient client, LetterSources sources
         return failure;
     }
 
-    private async Task<RaftLogException?> TrySendAsync(ResolvedLetter result, CompressionCodec codec)
+    private async Task<CallError?> TrySendAsync(ResolvedLetter result, CompressionCodec codec)
     {
         if (result is not { Problem: null, Letter.Source: { } source, Record: var record })
             return null;
-        if (!_producers.TryGetValue(codec, out var producer))
-            _producers[codec] = producer = client.CreateProducer<byte[]?, byte[]?>(new() { Compression = codec });
         try
         {
-            var options = new RecordOptions { Partition = source.Partition, Headers = record.Headers };
-            _offsets[result] = (await producer.SendAsync(source.Topic, record.Key, record.Value, options, ct)).Offset;
+            _offsets[result] = await cluster.SendAsync(source, record, codec);
             return null;
         }
-        catch (RaftLogException e)
+        catch (Exception e) when (cluster.ErrorOf(e) is { } error)
         {
-            return e;
+            return error;
         }
     }
 }

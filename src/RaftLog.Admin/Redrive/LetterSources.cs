@@ -1,18 +1,17 @@
-using RaftLog.Admin;
-using RaftLog.Client.Reading;
 using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
 using RaftLog.Records;
-using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
 
-namespace RaftLog.Cli.Queues.Redrive;
+namespace RaftLog.Admin.Redrive;
 
 /// <summary>Decides which record a letter sends back to its source, or why it sends none.</summary>
 /// <param name="topics">The cluster's topics by name.</param>
 /// <param name="trusted">The topics that letters may name. A forged letter must not reach any other topic.</param>
 /// <param name="allowsRecreated">True if a copy may go to another topic of the same name.</param>
 internal sealed class LetterSources(
-    RaftLogClient client,
-    IReadOnlyDictionary<string, TopicDescription> topics,
+    IRedriveCluster cluster,
+    IReadOnlyDictionary<string, SourceTopic> topics,
     IReadOnlySet<string> trusted,
     bool allowsRecreated
 )
@@ -29,7 +28,7 @@ internal sealed class LetterSources(
     internal void MarkFailed(TopicPartition source, string problem) => _failed[source] = problem;
 
     /// <summary>Returns one result per letter, in order within each source partition.</summary>
-    internal async Task<List<ResolvedLetter>> ResolveAsync(IEnumerable<DeadLetter> letters, CancellationToken ct)
+    internal async Task<List<ResolvedLetter>> ResolveAsync(IEnumerable<DeadLetter> letters)
     {
         List<ResolvedLetter> results = [];
         foreach (var partition in letters.GroupBy(static letter => letter.Source))
@@ -44,12 +43,12 @@ internal sealed class LetterSources(
             var absence = "The original is no longer in its topic.";
             try
             {
-                all = await ReadAsync(lookups, Isolation.ReadUncommitted, ct);
-                committed = await ReadAsync(lookups.FindAll(static l => l.MayBeAborted), Isolation.ReadCommitted, ct);
+                all = await ReadAsync(lookups, isReadCommitted: false);
+                committed = await ReadAsync(lookups.FindAll(static l => l.MayBeAborted), isReadCommitted: true);
             }
-            catch (RaftLogException e) when (!e.IsRetriable)
+            catch (Exception e) when (cluster.ErrorOf(e) is { IsRetriable: false } error)
             {
-                (all, absence) = ([], $"The original cannot be read: {e.Problem.Description}");
+                (all, absence) = ([], $"The original cannot be read: {error.Description}");
             }
 
             results.AddRange(
@@ -88,29 +87,23 @@ internal sealed class LetterSources(
     internal static uint ChecksumOf(RawRecord record) => Crc32C.Append(Crc32C.Compute(record.Key), record.Value);
 
     /// <summary>Checks a record that an earlier run has sent. Returns null if the operator may not read it.</summary>
-    internal async Task<bool?> IsLostAsync(RedrivenRecord sent, CancellationToken ct)
+    internal async Task<bool?> IsLostAsync(RedrivenRecord sent)
     {
-        if (
-            !topics.TryGetValue(sent.Topic, out var topic)
-            || topic.Partitions.ElementAtOrDefault(sent.Partition)?.Leader < 0
-        )
+        if (!topics.TryGetValue(sent.Topic, out var topic))
             return false;
-        if (sent.Partition >= topic.Partitions.Count)
+        if (sent.Partition >= topic.HasLeader.Count)
             return true;
+        if (!topic.HasLeader.ElementAtOrDefault(sent.Partition))
+            return false;
         try
         {
-            var (found, end) = await ReadAsync(
-                new(sent.Topic, sent.Partition),
-                [sent.Offset],
-                Isolation.ReadUncommitted,
-                ct
-            );
+            var (found, end) = await ReadAsync(new(sent.Topic, sent.Partition), [sent.Offset], isReadCommitted: false);
             return sent.IsLost(end, found.TryGetValue(sent.Offset, out var record) ? ChecksumOf(record) : null);
         }
-        catch (RaftLogException e) when (!e.IsRetriable)
+        catch (Exception e) when (cluster.ErrorOf(e) is { IsRetriable: false } error)
         {
             // A redrive of letters that have copies needs no Read on their topic.
-            return e.ErrorCode == ErrorCode.TopicAuthorizationFailed ? null : false;
+            return error.Code == ErrorCode.TopicAuthorizationFailed ? null : false;
         }
     }
 
@@ -131,42 +124,43 @@ internal sealed class LetterSources(
             return $"Topic {source.Topic} does not exist, or you are not authorized to describe it.";
         if (!trusted.Contains(source.Topic))
             return $"The group has no position in topic {source.Topic}; --topic {source.Topic} sends the letter anyway.";
-        if (source.Partition >= topic.Partitions.Count)
+        if (source.Partition >= topic.HasLeader.Count)
             return $"Topic {source.Topic} has no partition {source.Partition}.";
-        return topic.Partitions[source.Partition].Leader < 0
+        return !topic.HasLeader[source.Partition]
             ? $"Partition {source.Topic}-{source.Partition} is offline."
             : _failed.GetValueOrDefault(source);
     }
 
     /// <summary>Reads the originals of letters from one partition, as far as the isolation level shows them.</summary>
-    private async Task<Dictionary<long, RawRecord>> ReadAsync(
-        List<DeadLetter> letters,
-        Isolation isolation,
-        CancellationToken ct
-    ) =>
+    private async Task<Dictionary<long, RawRecord>> ReadAsync(List<DeadLetter> letters, bool isReadCommitted) =>
         letters is [{ Source: { } source }, ..]
-            ? (await ReadAsync(source, letters.Select(static l => l.SourceOffset), isolation, ct)).Found
+            ? (await ReadAsync(source, letters.Select(static l => l.SourceOffset), isReadCommitted)).Found
             : [];
 
     private async Task<(Dictionary<long, RawRecord> Found, long End)> ReadAsync(
         TopicPartition source,
         IEnumerable<long> wanted,
-        Isolation isolation,
-        CancellationToken ct
+        bool isReadCommitted
     )
     {
         Dictionary<long, RawRecord> found = [];
-        var (start, end) = (await FindAsync(Position.Earliest), await FindAsync(Position.End));
-        List<long> offsets = [.. wanted.Where(o => o >= start && o < end).Order()];
-        await using var reader = client.CreateReader(
-            source.Topic,
-            new ReaderOptions<byte[], byte[]> { Isolation = isolation }
+        var (start, end) = (
+            await FindAsync(LogBound.Start),
+            await FindAsync(isReadCommitted ? LogBound.LastStable : LogBound.HighWatermark)
         );
+        List<long> offsets = [.. wanted.Where(o => o >= start && o < end).Order()];
         for (var (first, last) = (0, 0); first < offsets.Count; first = ++last)
         {
             while (last + 1 < offsets.Count && offsets[last + 1] - offsets[last] <= GapMax)
                 last++;
-            await foreach (var record in reader.ReadAsync(At(offsets[first]), At(offsets[last] + 1), ct))
+            await foreach (
+                var record in cluster.ReadAsync(
+                    source.Topic,
+                    At(offsets[first]),
+                    At(offsets[last] + 1),
+                    isReadCommitted
+                )
+            )
             {
                 if (offsets.BinarySearch(record.Offset) >= 0)
                     found[record.Offset] = record;
@@ -175,12 +169,10 @@ internal sealed class LetterSources(
 
         return (found, end);
 
-        Position At(long offset) => Position.AtOffsets(new Dictionary<int, long> { [source.Partition] = offset });
+        Dictionary<int, long> At(long offset) => new() { [source.Partition] = offset };
 
-        async Task<long> FindAsync(Position position) =>
-            (await OffsetLookup.FindAsync(client.Core, source.Topic, position, ct, [source.Partition], isolation))[
-                source.Partition
-            ];
+        async Task<long> FindAsync(LogBound bound) =>
+            (await cluster.ListOffsetsAsync(source.Topic, bound, [source.Partition]))[source.Partition];
     }
 }
 

@@ -1,9 +1,9 @@
 using System.Globalization;
-using RaftLog.Admin;
+using System.Text;
+using RaftLog.Primitives;
 using RaftLog.Records;
-using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
 
-namespace RaftLog.Cli.Queues.Redrive;
+namespace RaftLog.Admin.Redrive;
 
 /// <summary>
 /// A dead letter that a broker wrote for a share group, or a hosted handler for its consumer group. Its headers are
@@ -60,7 +60,7 @@ internal sealed class DeadLetter
     internal static DeadLetter? Of(RawRecord record, string group)
     {
         var last = record.Headers.LastOrDefault(static h => h.Key is LetterHeaders.Group or HostedPrefix + "group");
-        return last.GetText() == group
+        return TextOf(last) == group
             ? new(record, last.Key == LetterHeaders.Group ? LetterHeaders.Prefix : HostedPrefix)
             : null;
     }
@@ -87,9 +87,12 @@ internal sealed class DeadLetter
             ? original.Timestamp.ToUnixTimeMilliseconds() == timestampMs
             : original.Timestamp <= Record.Timestamp;
 
+    private static string? TextOf(RecordHeader header) =>
+        header.Value is { } bytes ? Encoding.UTF8.GetString(bytes) : null;
+
     private bool IsOwn(RecordHeader header) => header.Key.StartsWith(_prefix, StringComparison.Ordinal);
 
-    private string? Text(string name) => Record.Headers.GetText(_prefix + name);
+    private string? Text(string name) => TextOf(Record.Headers.LastOrDefault(header => header.Key == _prefix + name));
 
     private long? Number(string name) =>
         long.TryParse(Text(name), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)

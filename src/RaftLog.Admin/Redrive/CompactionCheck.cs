@@ -1,12 +1,7 @@
-using RaftLog.Admin.Status;
-using RaftLog.Cli.Groups;
-using RaftLog.Cli.Status;
-using RaftLog.Client.Admin;
-using RaftLog.Client.Reading;
-using RaftLog.Configs;
-using RaftLog.Protocol.Messages;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
 
-namespace RaftLog.Cli.Queues.Redrive;
+namespace RaftLog.Admin.Redrive;
 
 /// <summary>
 /// Leaves out the letters whose records would make compaction delete a newer, unfinished record. An instance serves one
@@ -15,7 +10,7 @@ namespace RaftLog.Cli.Queues.Redrive;
 /// <remarks>
 /// Where an ACL hides a fact, the check assumes the worst: the topic is compacted, or a group has finished nothing.
 /// </remarks>
-internal sealed class CompactionCheck(Invocation run, RaftLogClient client, string group)
+internal sealed class CompactionCheck(IRedriveCluster cluster, string group)
 {
     private readonly Dictionary<string, bool> _isCompacted = [];
 
@@ -95,7 +90,7 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
         {
             return isCompacted ? await ReadKeysAsync(source) : null;
         }
-        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.TopicAuthorizationFailed)
+        catch (Exception e) when (cluster.ErrorOf(e)?.Code == ErrorCode.TopicAuthorizationFailed)
         {
             _unreadable.Add(source.Topic);
             return null;
@@ -104,93 +99,39 @@ internal sealed class CompactionCheck(Invocation run, RaftLogClient client, stri
 
     private async Task<bool> IsCompactedAsync(string topic)
     {
-        try
-        {
-            var configs = await client.Admin.DescribeTopicConfigAsync(topic, run.Token);
-            var policy = configs.GetValueOrDefault(TopicConfigs.CleanupPolicy).Value;
-            return TopicConfigs.ParseCleanupPolicy(policy).HasFlag(CleanupPolicy.Compact);
-        }
-        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.TopicAuthorizationFailed)
-        {
-            var status = await LiveStatus.ReadAsync(client.Admin, new StatusQuery(topic), run.Token);
-            if (status?.CompactedTopics is { } compacted)
-                return compacted.Contains(topic);
+        var isCompacted = await cluster.IsCompactedAsync(topic);
+        if (isCompacted is null)
             _assumedCompacted.Add(topic);
-            return true;
-        }
+        return isCompacted ?? true;
     }
 
     private async Task<Dictionary<string, long>> ReadKeysAsync(TopicPartition source)
     {
         _positions ??= await ReadPositionsAsync();
         var position = _mayLackGroups ? 0 : _positions.GetValueOrDefault(source, long.MaxValue);
-        var start = Math.Max(await FindAsync(Position.Earliest), position);
-        var end = await FindAsync(Position.End);
+        var starts = await cluster.ListOffsetsAsync(source.Topic, LogBound.Start, [source.Partition]);
+        var ends = await cluster.ListOffsetsAsync(source.Topic, LogBound.HighWatermark, [source.Partition]);
+        starts[source.Partition] = Math.Max(starts[source.Partition], position);
         Dictionary<string, long> newest = [];
-        if (start >= end)
+        if (starts[source.Partition] >= ends[source.Partition])
             return newest;
 
         // A record of an open transaction is replaced too, once it is committed.
-        await using var reader = client.CreateReader(
-            source.Topic,
-            new ReaderOptions<byte[], byte[]> { Isolation = Isolation.ReadUncommitted }
-        );
-        await foreach (var record in reader.ReadAsync(At(start), At(end), run.Token))
+        await foreach (var record in cluster.ReadAsync(source.Topic, starts, ends, isReadCommitted: false))
         {
             if (record.Key is { } key)
                 newest[Convert.ToBase64String(key)] = record.Offset;
         }
 
         return newest;
-
-        Position At(long offset) => Position.AtOffsets(new Dictionary<int, long> { [source.Partition] = offset });
-
-        async Task<long> FindAsync(Position position) =>
-            (
-                await OffsetLookup.FindAsync(
-                    client.Core,
-                    source.Topic,
-                    position,
-                    run.Token,
-                    [source.Partition],
-                    Isolation.ReadUncommitted
-                )
-            )[source.Partition];
     }
 
     private async Task<Dictionary<TopicPartition, long>> ReadPositionsAsync()
     {
-        _mayLackGroups = !await ListsAllGroupsAsync();
-        Dictionary<TopicPartition, long> lowest = [];
-        try
-        {
-            foreach (var listed in await ClusterQueries.ListGroupsAsync(run, client.Admin))
-            {
-                var reader = new GroupDescription { GroupId = listed.GroupId, IsShareGroup = listed.Type == "share" };
-                if (!reader.IsShareGroup && reader.GroupId != group)
-                    continue;
-                foreach (var (name, position) in await new GroupPositions(client.Admin, reader, run.Token).ListAsync())
-                    lowest[name] = Math.Min(position?.Offset ?? 0, lowest.GetValueOrDefault(name, long.MaxValue));
-            }
-        }
-        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupAuthorizationFailed)
-        {
-            _mayLackGroups = true;
-        }
-
-        return lowest;
-    }
-
-    /// <summary>Without Describe on the cluster, ListGroups silently omits groups.</summary>
-    private async Task<bool> ListsAllGroupsAsync()
-    {
-        var calls = new AdminCalls(client.Core);
-        var cluster = await calls.ReadAnyAsync<DescribeClusterRequest, DescribeClusterResponse>(
-            calls.NewDeadline("Describing the cluster"),
-            new DescribeClusterRequest { IncludeClusterAuthorizedOperations = true },
-            static response => AdminCalls.ProblemOf(response.ErrorCode, response.ErrorMessage),
-            run.Token
-        );
-        return !OperationBits.Deny(cluster.ClusterAuthorizedOperations, AclOperation.Describe);
+        var positions = await cluster.ListPositionsAsync(group);
+        _mayLackGroups = positions is null;
+        return (positions ?? [])
+            .GroupBy(static each => each.Partition, static each => each.Offset)
+            .ToDictionary(static offsets => offsets.Key, static offsets => offsets.Min());
     }
 }

@@ -1,9 +1,8 @@
-using RaftLog.Client.Admin;
-using RaftLog.Client.Consuming;
-using RaftLog.Client.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
-namespace RaftLog.Cli.Queues.Redrive;
+namespace RaftLog.Admin.Redrive;
 
 /// <summary>
 /// Makes a run the only member of the consumer group that stores its progress. All runs use the same instance id, which
@@ -13,22 +12,27 @@ namespace RaftLog.Cli.Queues.Redrive;
 /// A transactional id would not do: the second run would abort the first run's records and send them again, and a share
 /// group receives aborted records by default.
 /// </remarks>
-internal sealed class RedriveLock(RaftLogClient client, string group, string topic) : IAsyncDisposable
+internal sealed class RedriveLock(IRedriveCluster cluster, string group, string topic, Guid runId) : IAsyncDisposable
 {
     private const string InstanceId = "raftlog-queue-redrive";
     private const int LeaveEpoch = -1;
+    private const int RebalanceTimeoutMs = 30_000;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly AdminCalls _calls = new(client.Core);
-    private readonly Coordinator _coordinator = new(client.Core, group);
-    private readonly string _memberId = Guid.NewGuid().ToKafkaString();
+    private readonly string _memberId = runId.ToKafkaString();
     private readonly CancellationTokenSource _release = new();
 
     /// <summary>A heartbeat can change the epoch, so it must not overlap with a commit.</summary>
     private readonly SemaphoreSlim _requests = new(1);
     private int _epoch;
     private Task? _renewing;
+
+    /// <summary>Returns the next step after a heartbeat's error; null if there is no specific advice.</summary>
+    internal static string? AdviceFor(ErrorCode error) =>
+        error is ErrorCode.UnknownMemberId or ErrorCode.FencedInstanceId or ErrorCode.FencedMemberEpoch
+            ? "The run has lost its lock. Repeat the command."
+            : null;
 
     /// <summary>Waits until no other run holds the lock.</summary>
     internal async Task AcquireAsync(Action onWaiting, CancellationToken ct)
@@ -40,31 +44,21 @@ internal sealed class RedriveLock(RaftLogClient client, string group, string top
                 await HeartbeatAsync(ct);
                 _renewing = RenewAsync();
             }
-            catch (RaftLogException e) when (e.ErrorCode == ErrorCode.UnreleasedInstanceId)
+            catch (Exception e) when (cluster.ErrorOf(e)?.Code == ErrorCode.UnreleasedInstanceId)
             {
                 if (isFirst)
                     onWaiting();
-                await Task.Delay(Interval, ct);
+                await Task.Delay(Interval, cluster.Time, ct);
             }
         }
     }
 
-    /// <summary>Renews the session.</summary>
-    /// <exception cref="RaftLogException">The lock is lost, or the coordinator is unreachable.</exception>
+    /// <summary>Renews the session. Fails if the lock is lost, or the coordinator is unreachable.</summary>
     internal Task ConfirmAsync(CancellationToken ct) => SerializeAsync(() => HeartbeatAsync(ct), ct);
 
     /// <summary>Commits offsets. The coordinator refuses them if the lock is lost.</summary>
-    internal Task CommitAsync(IReadOnlyDictionary<TopicPartition, (long, string)> offsets, CancellationToken ct) =>
-        SerializeAsync(
-            () =>
-                new GroupAdmin(client.Core, _calls).CommitAsync(
-                    group,
-                    new CommitIdentity(_memberId, _epoch),
-                    offsets,
-                    ct
-                ),
-            ct
-        );
+    internal Task CommitAsync(Dictionary<TopicPartition, (long, string)> offsets, CancellationToken ct) =>
+        SerializeAsync(() => cluster.CommitAsync(group, (_memberId, _epoch), offsets), ct);
 
     public async ValueTask DisposeAsync()
     {
@@ -73,7 +67,7 @@ internal sealed class RedriveLock(RaftLogClient client, string group, string top
         {
             // Failures do not matter here: the session also ends by its timeout.
             await _renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            using var timeout = new CancellationTokenSource(LeaveTimeout);
+            using var timeout = new CancellationTokenSource(LeaveTimeout, cluster.Time);
             _epoch = LeaveEpoch;
             await HeartbeatAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -86,7 +80,7 @@ internal sealed class RedriveLock(RaftLogClient client, string group, string top
     {
         while (true)
         {
-            await Task.Delay(Interval, _release.Token);
+            await Task.Delay(Interval, cluster.Time, _release.Token);
             await ConfirmAsync(_release.Token);
         }
     }
@@ -104,34 +98,18 @@ internal sealed class RedriveLock(RaftLogClient client, string group, string top
         }
     }
 
-    private async Task HeartbeatAsync(CancellationToken ct)
-    {
-        var response = await _calls.ReadCoordinatorAsync<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
-            _calls.NewDeadline($"Locking group {group}"),
-            _coordinator,
+    private async Task HeartbeatAsync(CancellationToken ct) =>
+        _epoch = await cluster.HeartbeatAsync(
             new ConsumerGroupHeartbeatRequest
             {
                 GroupId = group,
                 MemberId = _memberId,
                 MemberEpoch = _epoch,
                 InstanceId = InstanceId,
-                RebalanceTimeoutMs = _calls.TimeoutMs,
+                RebalanceTimeoutMs = RebalanceTimeoutMs,
                 SubscribedTopicNames = [topic],
                 TopicPartitions = [],
             },
-            static r =>
-                AdminCalls.ProblemOf(
-                    r.ErrorCode,
-                    r.ErrorMessage,
-                    r.ErrorCode
-                        is ErrorCode.UnknownMemberId
-                            or ErrorCode.FencedInstanceId
-                            or ErrorCode.FencedMemberEpoch
-                        ? "The run has lost its lock. Repeat the command."
-                        : null
-                ),
             ct
         );
-        _epoch = response.MemberEpoch;
-    }
 }

@@ -1,0 +1,139 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+
+namespace RaftLog.Cli.Tests;
+
+/// <summary>The CLI and the admin API show the same lag, and find the same records.</summary>
+public class SameFigureTests(LiveCluster live)
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Deleted_records_are_no_lag()
+    {
+        var scene = await CliScenario.SetAsync(live);
+        await scene.DoAsync("topic trim orders -p 0 --before end --yes");
+
+        await AssertLagAsync(scene, "2 in 2..2");
+    }
+
+    [Fact]
+    public async Task An_assigned_partition_without_a_commit_makes_the_lag_a_range()
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("group seek billing -t orders -p 0 --to @1 --yes");
+        await using var consumer = live.Client.CreateConsumer<string, string>(
+            new()
+            {
+                GroupId = scene.Billing,
+                Topics = [scene.Orders],
+                AckMode = AckMode.Explicit,
+            }
+        );
+        await using var records = consumer.ReadAsync(Ct).GetAsyncEnumerator(Ct);
+        await records.MoveNextAsync();
+
+        await AssertLagAsync(scene, " in 1..5");
+        Assert.Contains("LAG 1..5", (await scene.DoAsync("group describe billing")).Rows);
+    }
+
+    [Fact]
+    public async Task The_oldest_unread_record_has_its_age_and_a_warning_before_retention()
+    {
+        var scene = new CliScenario(live);
+        await scene.CreateAsync(scene.Orders);
+        await using var producer = live.Client.CreateProducer<string, string>();
+        foreach (var hours in (int[])[95, 90])
+            await producer.SendAsync(
+                scene.Orders,
+                "k",
+                "v",
+                new RecordOptions { Timestamp = DateTimeOffset.UtcNow.AddHours(-hours) },
+                Ct
+            );
+        await scene.DoAsync("group seek billing -t orders --to @1 --yes");
+        Assert.Equal("", (await scene.DoAsync("group describe billing")).Error);
+        await scene.DoAsync("topic config set orders retention.ms=100h --yes");
+
+        var cli = await scene.Shell.UntilAsync(scene.Own("group describe billing -o json"), static each =>
+            each.Error != ""
+        );
+        var api = await GetAsync($"groups/{scene.Billing}");
+
+        Assert.Equal(
+            (90, 90),
+            (HoursOf(cli.Item.GetProperty("lagTimeMs")), HoursOf(api.GetProperty("lagMs").GetProperty("max")))
+        );
+        Assert.Contains($"offset 1 of {scene.Orders}-0 has used 90 %", cli.Error, StringComparison.Ordinal);
+        Assert.Contains($"{api.GetProperty("warnings")[0]}", cli.Error, StringComparison.Ordinal);
+
+        static int HoursOf(JsonElement ms) => (int)TimeSpan.FromMilliseconds(ms.GetDouble()).TotalHours;
+    }
+
+    [Theory]
+    [InlineData("--grep Müller", "search=Müller", "0")]
+    [InlineData("--grep иван -i", "search=иван", "1")]
+    [InlineData(@"--grep n.:\s12", "search=\"n\": 12", "1")]
+    [InlineData("--where name=Müller", "where=name=Müller", "0")]
+    [InlineData("--where n>2", "where=n>2", "1")]
+    [InlineData("--where n<20 --grep ller", "where=n<20&search=ller", "0")]
+    public async Task Escaped_JSON_is_found_by_its_text_and_its_fields(string flags, string query, string offsets)
+    {
+        var scene = new CliScenario(live);
+        await scene.CreateAsync(scene.Orders);
+        await scene.DoAsync(
+            "produce orders",
+            "{\"name\":\"M\\u00FCller\",\"n\":2}\n{\"name\":\"\\u0418ван\",\"n\":12}\nn>2"
+        );
+
+        var cli = (await scene.DoAsync($"consume orders --until end -o json {flags}")).Items;
+        var api = (await GetAsync($"topics/{scene.Orders}/records?{query}")).GetProperty("items").EnumerateArray();
+
+        Assert.Equal((offsets, offsets), (OffsetsOf(cli), OffsetsOf(api)));
+
+        static string OffsetsOf(IEnumerable<JsonElement> records) =>
+            string.Join(' ', records.Select(static each => each.GetProperty("offset")));
+    }
+
+    [Fact]
+    public async Task The_admin_API_accepts_the_units_of_the_CLI()
+    {
+        var scene = new CliScenario(live);
+        await live.PostAsync(
+            "topics",
+            new { name = scene.Orders, configs = new Dictionary<string, string> { ["retention.ms"] = "7d" } }
+        );
+        await live.PostAsync(
+            $"topics/{scene.Orders}/configs",
+            new { set = new Dictionary<string, string> { ["retention.bytes"] = "1.5 GiB" } }
+        );
+        await scene.SettleAsync();
+
+        var configs = await live.Client.Admin.DescribeTopicConfigAsync(scene.Orders, Ct);
+
+        Assert.Equal(("604800000", "1610612736"), (configs["retention.ms"].Value, configs["retention.bytes"].Value));
+    }
+
+    private async Task AssertLagAsync(CliScenario scene, string expected)
+    {
+        await scene.Shell.UntilAsync(scene.Own("group describe billing -o json"), each =>
+            $"{each.Item.GetProperty("lag")} in {each.Item.GetProperty("lagMin")}..{each.Item.GetProperty("lagMax")}"
+            == expected
+        );
+        var listed = (await GetAsync($"groups?search={scene.Billing}")).GetProperty("items")[0];
+        foreach (var group in (JsonElement[])[listed, await GetAsync($"groups/{scene.Billing}")])
+        {
+            var range = group.GetProperty("lagRange");
+            Assert.Equal(
+                expected,
+                $"{group.GetProperty("lag")} in {range.GetProperty("min")}..{range.GetProperty("max")}"
+            );
+        }
+    }
+
+    private async Task<JsonElement> GetAsync(string path)
+    {
+        using var http = live.CreateAdminApiClient();
+        return await http.GetFromJsonAsync<JsonElement>(path, Ct);
+    }
+}
