@@ -48,8 +48,18 @@ internal sealed class Consume : Verb
     private readonly Option<Regex?> _grep = Values.Of<Regex?>(
         "--grep",
         "REGEX",
-        "Print only records whose key or value matches.",
+        "Print only records whose key or value matches. JSON also matches with its escapes resolved, and with a space after each colon and comma.",
         ParsePattern
+    );
+    private readonly Option<bool> _ignoreCase = new("--ignore-case", "-i")
+    {
+        Description = "Ignore letter case in --grep.",
+    };
+    private readonly Option<FieldFilter?> _where = Values.Of<FieldFilter?>(
+        "--where",
+        "CONDITION",
+        $"Print only records whose JSON value meets this condition: {FieldFilter.Syntax}.",
+        FieldFilter.Parse
     );
     private readonly Option<RecordTemplate?> _format = Values.Of<RecordTemplate?>(
         "--format",
@@ -87,6 +97,8 @@ internal sealed class Consume : Verb
         Add(_count);
         Add(_partitions);
         Add(_grep);
+        Add(_ignoreCase);
+        Add(_where);
         Add(_format);
         Add(_noDecode);
         Add(_isolation);
@@ -103,9 +115,9 @@ internal sealed class Consume : Verb
             throw run.UsageError(
                 "--partition cannot be combined with --group, because the group assigns the partitions."
             );
-        if (group is not null && run.Has(_grep) && !run.IsDryRun)
+        if (group is not null && (run.Has(_grep) || run.Has(_where)) && !run.IsDryRun)
             throw run.UsageError(
-                "--grep with --group would commit records that were not printed. To search the group's unread records, add --dry-run."
+                $"{(run.Has(_grep) ? "--grep" : "--where")} with --group would commit records that were not printed. To search the group's unread records, add --dry-run."
             );
         if (group is not null && from.Position is null)
             throw run.UsageError(
@@ -115,9 +127,13 @@ internal sealed class Consume : Verb
         string[] topics = [.. (await _selection.DescribeAsync(run)).Select(static topic => topic.Name)];
         var client = await run.ConnectAsync();
         using var decoder = new RecordDecoder(run, isEnabled: !run.Get(_noDecode));
-        var printer = new RecordPrinter(run, run.Get(_format), run.Get(_grep), run.Get(_count) ?? long.MaxValue)
+        var pattern = run.Get(_grep);
+        if (pattern is not null && run.Get(_ignoreCase))
+            pattern = new Regex($"{pattern}", pattern.Options | RegexOptions.IgnoreCase);
+        var printer = new RecordPrinter(run, run.Get(_format), pattern, run.Get(_count) ?? long.MaxValue)
         {
             Decoder = decoder,
+            Where = run.Get(_where),
         };
         run.Output.Begin("RecordList");
         // Position is not null when a group is given: the options were validated above.

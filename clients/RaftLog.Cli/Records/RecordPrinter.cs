@@ -1,13 +1,14 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
+using System.Text.Unicode;
 using RaftLog.Cli.Schemas;
 
 namespace RaftLog.Cli.Records;
 
 /// <summary>
-/// Prints matching records. Pipes and files receive the raw bytes; terminals receive text with control characters
-/// escaped.
+/// Prints matching records. Pipes and files receive the raw bytes; terminals receive their
+/// <see cref="RecordText"/>, with control characters escaped.
 /// </summary>
 /// <param name="run">Provides the output.</param>
 /// <param name="template">
@@ -30,11 +31,16 @@ internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Re
 
     internal required RecordDecoder Decoder { get; init; }
 
+    /// <summary>The condition that the value must meet, or null for all records.</summary>
+    internal FieldFilter? Where { get; init; }
+
     internal async ValueTask PrintAsync(ConsumedRecord<byte[], byte[]> stored)
     {
         var decoded = await Decoder.DecodeAsync(stored);
         var record = decoded.ApplyTo(stored);
         if (pattern is not null && !Matches(pattern, record.Key) && !Matches(pattern, record.Value))
+            return;
+        if (Where?.Matches(record.Value) == false)
             return;
         _printed++;
         if (!run.Output.IsHumanReadable)
@@ -61,8 +67,21 @@ internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Re
         }
     }
 
-    private static bool Matches(Regex pattern, byte[]? bytes) =>
-        bytes is not null && pattern.IsMatch(Encoding.UTF8.GetString(bytes));
+    private static bool Matches(Regex pattern, byte[]? bytes)
+    {
+        if (bytes is null)
+            return false;
+        var stored = Encoding.UTF8.GetString(bytes);
+        return pattern.IsMatch(stored)
+            || (
+                RecordText.IsJson(stored)
+                && RecordText.Of(stored) is var shown
+                && (pattern.IsMatch(shown) || pattern.IsMatch(RecordText.Spaced(shown)))
+            );
+    }
+
+    private static byte[] Readable(byte[] bytes) =>
+        Utf8.IsValid(bytes) ? Encoding.UTF8.GetBytes(RecordText.Of(Encoding.UTF8.GetString(bytes))) : bytes;
 
     private static byte[] BytesOf(char field, in ConsumedRecord<byte[], byte[]> record) =>
         field switch
@@ -90,7 +109,12 @@ internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Re
     private void Write(byte[] bytes) =>
         run.Output.Raw.Write(
             _isOneLine || run.CliEnvironment.IsStdoutTerminal
-                ? Encoding.UTF8.GetBytes(SafeText.Escape(bytes, keepsLayout: !_isOneLine))
+                ? Encoding.UTF8.GetBytes(
+                    SafeText.Escape(
+                        run.CliEnvironment.IsStdoutTerminal ? Readable(bytes) : bytes,
+                        keepsLayout: !_isOneLine
+                    )
+                )
                 : bytes
         );
 }

@@ -65,7 +65,7 @@ internal static class TopicChanges
                 {
                     Name = name,
                     ConfigOperation = SetOperation,
-                    Value = value,
+                    Value = ConfigUnits.WithoutUnit(name, value),
                 }
             );
         foreach (var name in update.Delete ?? [])
@@ -89,7 +89,7 @@ internal static class TopicChanges
         string? ValueAfter(string name)
         {
             if (update.Set?.GetValueOrDefault(name) is { } value)
-                return value;
+                return Units.WithoutUnit(name, value);
             var owner = update.Delete?.Contains(name) == true ? null : topic;
             return TopicConfigs.Registry.Find(name) is { } definition
                 ? request.Services.Cluster.Configs.TopicConfig(request.Image, owner, definition).Value

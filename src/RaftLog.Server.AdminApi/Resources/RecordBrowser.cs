@@ -173,7 +173,7 @@ internal sealed class RecordBrowser
             Math.Clamp(
                 _query.ScanBytesMax / (4 * Math.Max(1, all.Count)),
                 16 << 10,
-                _query.Search is null ? 256 << 10 : 1 << 20
+                _query.IsFiltered ? 1 << 20 : 256 << 10
             );
         List<StoredRecord> records = [];
         ScanStop? exhaustedBudget = null;

@@ -1,4 +1,3 @@
-using System.Text;
 using RaftLog.Server.AdminApi.Requests;
 
 namespace RaftLog.Server.AdminApi.Resources;
@@ -9,7 +8,7 @@ internal sealed record RecordQuery(
     bool IsNewestFirst,
     long? Offset,
     long? TimeMs,
-    byte[]? Search,
+    TextSearch? Search,
     bool IsReadCommitted,
     int Limit,
     int ValueBytesMax,
@@ -43,7 +42,11 @@ internal sealed record RecordQuery(
     );
     private static readonly ApiParameter WithText = new(
         "search",
-        "Only records with this text in the key, the value or a header (case-insensitive for ASCII letters). Data with a registered schema is also searched as JSON."
+        "Only records with this text in the key, the value or a header (case-insensitive). In JSON, escapes and the white space around punctuation are ignored. Data with a registered schema is also searched as JSON."
+    );
+    private static readonly ApiParameter WithField = new(
+        "where",
+        $"Only records whose JSON value meets this condition: {FieldFilter.Syntax}."
     );
     private static readonly ApiParameter Size = ApiParameter.Integer(
         "limit",
@@ -92,6 +95,7 @@ internal sealed record RecordQuery(
             AtOffset,
             AtTime,
             WithText,
+            WithField,
             Isolation,
             InternalFormat,
             Size,
@@ -102,6 +106,14 @@ internal sealed record RecordQuery(
 
     /// <summary>Converts each record before it is searched and returned; null to use the stored bytes.</summary>
     internal InternalRecordJson? InternalDecoder { get; private init; }
+
+    /// <summary>The condition on the value, which applies together with the search.</summary>
+    internal FieldFilter? Where { get; private init; }
+
+    internal bool IsFiltered => Search is not null || Where is not null;
+
+    /// <summary>The number of headers to return for each record.</summary>
+    internal int HeadersMax { get; private init; } = 100;
 
     /// <summary>The sort order that page tokens are bound to.</summary>
     internal string Order => IsNewestFirst ? "newest" : "oldest";
@@ -118,31 +130,49 @@ internal sealed record RecordQuery(
             throw ApiException.Invalid("The parameters offset and time are mutually exclusive. Specify only one.");
         if (offset is not null && partition is null)
             throw ApiException.Invalid("Offsets are per partition. Specify a partition with the offset.");
-        var search = request.Text(WithText) is { } text ? Encoding.UTF8.GetBytes(text) : null;
-        if (search is not null)
-            ToLowerAscii(search, search);
         return new RecordQuery(
             partition,
             request.Text(InOrder) is { } order ? order == "newest" : (offset ?? time) is null,
             offset,
             time,
-            search,
+            request.Text(WithText) is { } text ? new(text) : null,
             request.Text(Isolation) == "committed",
             (int)request.Integer(Size).GetValueOrDefault(),
             (int)request.Integer(ValueBytes).GetValueOrDefault(),
             Math.Min(request.Integer(ScanBytes).GetValueOrDefault(), request.Services.Bulk.ScanBytesMax)
         )
         {
+            Where = request.Text(WithField) is { } condition ? ParseFilter(condition) : null,
             InternalDecoder = request.Text(InternalFormat) == "json" ? InternalRecordJson.ForTopic(request.Name) : null,
         };
     }
 
-    /// <summary>
-    /// Lowercases ASCII letters and leaves other bytes unchanged, so the input need not be valid text.
-    /// </summary>
-    internal static void ToLowerAscii(ReadOnlySpan<byte> bytes, Span<byte> folded)
+    /// <summary>Returns the query of a cursor that reads forwards, and truncates nothing.</summary>
+    internal static RecordQuery OfWholeRecords(bool isReadCommitted) =>
+        new(
+            null,
+            IsNewestFirst: false,
+            null,
+            null,
+            null,
+            isReadCommitted,
+            Limit: int.MaxValue,
+            ValueBytesMax: int.MaxValue,
+            ScanBytesMax: long.MaxValue
+        )
+        {
+            HeadersMax = int.MaxValue,
+        };
+
+    private static FieldFilter ParseFilter(string condition)
     {
-        for (var i = 0; i < bytes.Length; i++)
-            folded[i] = char.IsAsciiLetterUpper((char)bytes[i]) ? (byte)(bytes[i] | 0x20) : bytes[i];
+        try
+        {
+            return FieldFilter.Parse(condition);
+        }
+        catch (FormatException e)
+        {
+            throw ApiException.Invalid($"The parameter {WithField.Name} is '{condition}'. It must be {e.Message}.");
+        }
     }
 }

@@ -24,8 +24,6 @@ internal sealed class RecordWindow(RecordQuery query, TypedRecordDecoder? decode
     /// </summary>
     private const int BytesMax = 4 << 20;
 
-    private const int HeadersMax = 100;
-
     /// <summary>The matching records, by ascending offset.</summary>
     internal Queue<StoredRecord> Found { get; } = [];
 
@@ -89,19 +87,21 @@ internal sealed class RecordWindow(RecordQuery query, TypedRecordDecoder? decode
 
     private async Task ScanAsync(ReadOnlyMemory<byte> batch, int decompressedBytesMax)
     {
-        HashSet<long> decodedMatches = [];
-        if ((query.Search, decoder) is ({ } search, { } typed))
+        DecodedMatches decoded = new([], []);
+        if (query.IsFiltered && decoder is not null)
         {
             foreach (var (offset, data, idHeader, isKey) in CopyTypedData(batch.Span, decompressedBytesMax))
             {
-                var json = (await typed.DecodeAsync(data, idHeader, isKey))?.Json ?? [];
+                var json = (await decoder.DecodeAsync(data, idHeader, isKey))?.Json ?? [];
                 Bytes += json.Length;
-                if (Contains(json, search))
-                    decodedMatches.Add(offset);
+                if (query.Search?.IsIn(json) == true)
+                    decoded.Search.Add(offset);
+                if (!isKey && query.Where?.Matches(json) == true)
+                    decoded.Where.Add(offset);
             }
         }
 
-        Scan(batch.Span, decompressedBytesMax, decodedMatches);
+        Scan(batch.Span, decompressedBytesMax, decoded);
     }
 
     /// <summary>Copies the keys and values that may have a schema id, because decoding them is asynchronous.</summary>
@@ -142,7 +142,7 @@ internal sealed class RecordWindow(RecordQuery query, TypedRecordDecoder? decode
         return last;
     }
 
-    private void Scan(ReadOnlySpan<byte> batch, int decompressedBytesMax, HashSet<long> decodedMatches)
+    private void Scan(ReadOnlySpan<byte> batch, int decompressedBytesMax, DecodedMatches decoded)
     {
         using var reader = new RecordBatchReader(batch, decompressedBytesMax);
         var header = reader.Header;
@@ -170,7 +170,10 @@ internal sealed class RecordWindow(RecordQuery query, TypedRecordDecoder? decode
                 Bytes += key.Span.Length + value.Span.Length;
             }
 
-            if (decodedMatches.Contains(offset) || Matches(record, key, value))
+            if (
+                (decoded.Search.Contains(offset) || HasText(record, key, value))
+                && (decoded.Where.Contains(offset) || query.Where?.Matches(value.Span) != false)
+            )
                 AddMatch(
                     new StoredRecord(
                         partition,
@@ -202,28 +205,17 @@ internal sealed class RecordWindow(RecordQuery query, TypedRecordDecoder? decode
         LastScannedTimestamp = Found.Peek().Timestamp.Value;
     }
 
-    private bool Matches(in RecordView record, NullableBytes key, NullableBytes value)
+    private bool HasText(in RecordView record, NullableBytes key, NullableBytes value)
     {
-        if (query.Search is not { } search || Contains(key.Span, search) || Contains(value.Span, search))
+        if (query.Search is not { } search || search.IsIn(key.Span) || search.IsIn(value.Span))
             return true;
         foreach (var header in record.Headers)
         {
-            if (Contains(header.Key, search) || Contains(header.Value.Span, search))
+            if (search.IsIn(header.Key) || search.IsIn(header.Value.Span))
                 return true;
         }
 
         return false;
-    }
-
-    private static bool Contains(ReadOnlySpan<byte> bytes, byte[] search)
-    {
-        if (bytes.Length < search.Length)
-            return false;
-        var folded = ArrayPool<byte>.Shared.Rent(bytes.Length);
-        RecordQuery.ToLowerAscii(bytes, folded);
-        var isFound = folded.AsSpan(0, bytes.Length).IndexOf(search) >= 0;
-        ArrayPool<byte>.Shared.Return(folded);
-        return isFound;
     }
 
     private List<StoredHeader> HeadersOf(in RecordView record)
@@ -231,7 +223,7 @@ internal sealed class RecordWindow(RecordQuery query, TypedRecordDecoder? decode
         List<StoredHeader> headers = [];
         foreach (var header in record.Headers)
         {
-            if (headers.Count == HeadersMax)
+            if (headers.Count == query.HeadersMax)
                 break;
             headers.Add(new StoredHeader(Truncate(header.Key), Truncate(header.Value)));
         }
@@ -241,10 +233,14 @@ internal sealed class RecordWindow(RecordQuery query, TypedRecordDecoder? decode
 
     private StoredBytes? Truncate(NullableBytes bytes) => bytes.IsNull ? null : Truncate(bytes.Span);
 
-    private StoredBytes Truncate(ReadOnlySpan<byte> bytes) =>
-        new(
-            bytes[..Math.Min(bytes.Length, query.ValueBytesMax)].ToArray(),
-            bytes.Length,
-            bytes.Length > query.ValueBytesMax
-        );
+    private StoredBytes Truncate(ReadOnlySpan<byte> bytes)
+    {
+        var kept = bytes[..Math.Min(bytes.Length, query.ValueBytesMax)];
+        var stored = kept.Contains((byte)'\\') ? Encoding.UTF8.GetString(kept) : null;
+        var text = stored is null ? null : RecordText.Of(stored);
+        return new(kept.ToArray(), bytes.Length, bytes.Length > kept.Length, Text: text == stored ? null : text);
+    }
+
+    /// <summary>The offsets whose decoded data has the search's text, and those that meet the field filter.</summary>
+    private sealed record DecodedMatches(HashSet<long> Search, HashSet<long> Where);
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using RaftLog.Admin.Models;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
@@ -36,6 +37,19 @@ internal static class RecordWriter
             record.Partition ?? (key is null ? request.Services.Random.Next(count) : Murmur2.PartitionOf(key, count))
         );
 
+        var row = await SendAsync(request, topic, partition, batch);
+        return new(partition, row.BaseOffset, row.LogAppendTimeMs >= 0 ? row.LogAppendTimeMs : timestampMs);
+    }
+
+    /// <summary>Produces a batch of one record.</summary>
+    /// <exception cref="ApiException">The record was not acknowledged.</exception>
+    internal static async Task<ProduceResponse.PartitionProduceResponse> SendAsync(
+        ApiRequest request,
+        TopicImage topic,
+        int partition,
+        ReadOnlyMemory<byte> batch
+    )
+    {
         var produceRequest = new ProduceRequest
         {
             TransactionalId = null,
@@ -53,7 +67,7 @@ internal static class RecordWriter
         );
         var row = RowOf(produceResponse);
         return row.ErrorCode == ErrorCode.None
-            ? new RecordReceipt(partition, row.BaseOffset, row.LogAppendTimeMs >= 0 ? row.LogAppendTimeMs : timestampMs)
+            ? row
             : throw ApiException.Of(
                 row.ErrorCode,
                 $"{topic.Name}-{partition} did not acknowledge the record",

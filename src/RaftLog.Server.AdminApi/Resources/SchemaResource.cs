@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using RaftLog.Admin.Models;
@@ -8,7 +9,7 @@ using RaftLog.Server.SchemaRegistry;
 namespace RaftLog.Server.AdminApi.Resources;
 
 /// <summary>
-/// Reads the schema registry on behalf of the caller, because the console cannot reach the registry's port.
+/// Uses the schema registry on behalf of the caller, because the console cannot reach the registry's port.
 /// </summary>
 internal static class SchemaResource
 {
@@ -49,6 +50,14 @@ internal static class SchemaResource
                 GetSchemaAsync,
                 Version
             ),
+            ApiRoute.Post(
+                "subjects/{subject}/versions",
+                "registerSchema",
+                "Registers a schema, or checks its compatibility",
+                json.NewSchema,
+                json.SchemaReceipt,
+                RegisterAsync
+            ),
         ];
 
     /// <summary>Sends a GET to the registry. Returns null if the resource does not exist.</summary>
@@ -59,25 +68,47 @@ internal static class SchemaResource
             new(HttpMethods.Get, "/" + path, RegistrySender.Of(request.Caller.Client)),
             token
         );
-        return response.Status switch
-        {
-            StatusCodes.Status200OK => response.Json,
-            StatusCodes.Status404NotFound => null,
-            var status => throw ApiException.Of(
-                status switch
+        return response.Status == StatusCodes.Status404NotFound
+            ? null
+            : JsonOf(response, "The schema registry cannot be read");
+    }
+
+    internal static ApiException NotFound(string what) =>
+        ApiException.NotFound(ErrorCode.ResourceNotFound, $"The schema registry has no {what}.");
+
+    private static JsonElement JsonOf(RegistryResponse response, string failure) =>
+        response.Status == StatusCodes.Status200OK
+            ? response.Json
+            : throw ApiException.Of(
+                response.Status switch
                 {
                     StatusCodes.Status403Forbidden => ErrorCode.TopicAuthorizationFailed,
                     < StatusCodes.Status500InternalServerError => ErrorCode.InvalidRequest,
                     _ => ErrorCode.CoordinatorNotAvailable,
                 },
-                "The schema registry cannot be read",
+                failure,
                 response.Json.GetProperty("message").GetString()
-            ),
-        };
-    }
+            );
 
-    internal static ApiException NotFound(string what) =>
-        ApiException.NotFound(ErrorCode.ResourceNotFound, $"The schema registry has no {what}.");
+    private static async Task<SchemaReceipt> RegisterAsync(ApiRequest request, NewSchema schema)
+    {
+        var path = $"/subjects/{Uri.EscapeDataString(request.Name)}/versions";
+        var body = JsonSerializer.SerializeToNode(schema, ApiJson.Default.NewSchema)?.AsObject() ?? [];
+        body.Remove("dryRun");
+        var response = await request.Services.Schemas.SendAsync(
+            new(
+                HttpMethods.Post,
+                schema.DryRun ? $"/compatibility{path}?verbose=true" : path,
+                RegistrySender.Of(request.Caller.Client),
+                Encoding.UTF8.GetBytes(body.ToJsonString())
+            ),
+            request.Aborted
+        );
+        var json = JsonOf(response, schema.DryRun ? "The schema cannot be checked" : "The registration failed");
+        return schema.DryRun
+            ? new(null, [.. json.GetProperty("messages").EnumerateArray().Select(static each => each.ToString())])
+            : new(json.GetProperty("id").GetInt32(), []);
+    }
 
     private static async Task<Page<SubjectDetail>> ListAsync(ApiRequest request)
     {

@@ -143,8 +143,9 @@ internal static class TopicResource
             topic.Configs?.Select(static config => new CreateTopicsRequest.CreatableTopicConfig
             {
                 Name = config.Key,
-                Value = config.Value,
-            }) ?? []
+                Value = ConfigUnits.WithoutUnit(config.Key, config.Value),
+            })
+                ?? []
         );
         var createRequest = new CreateTopicsRequest
         {

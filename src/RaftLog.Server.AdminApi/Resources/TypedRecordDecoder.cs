@@ -72,7 +72,7 @@ internal sealed class TypedRecordDecoder
             bytes.IsTruncated || decoded.Json?.Length > JsonBytesMax
                 ? "The data is too large to decode here."
                 : decoded.Problem;
-        var json = problem is null ? Encoding.UTF8.GetString(decoded.Json ?? []) : null;
+        var json = problem is null ? RecordText.Of(Encoding.UTF8.GetString(decoded.Json ?? [])) : null;
         return bytes with
         {
             Decoded = new(decoded.Id.ToString(), decoded.Type, json, problem, json is null ? null : decoded.Warning),

@@ -1,5 +1,6 @@
 using System.Text;
 using RaftLog.Admin.Models;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Schemas;
 using RaftLog.Server.AdminApi.Requests;
 
@@ -8,13 +9,32 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// <summary>Converts the JSON of a new record's key and value with their registered schemas.</summary>
 internal static class TypedRecordEncoder
 {
-    /// <summary>Encodes the key and the value if they name a subject.</summary>
-    internal static async Task<NewRecord> EncodeAsync(ApiRequest request, NewRecord record) =>
-        record with
+    /// <summary>Encodes the key and the value if they have a subject.</summary>
+    internal static async Task<NewRecord> EncodeAsync(ApiRequest request, NewRecord record)
+    {
+        return record with
         {
-            Key = await EncodeAsync(request, record.Key, record.KeySubject),
-            Value = await EncodeAsync(request, record.Value, record.ValueSubject),
+            Key = await EncodeAsync(
+                request,
+                record.Key,
+                record.KeySubject ?? await FindSubjectAsync(record.Key, "key")
+            ),
+            Value = await EncodeAsync(
+                request,
+                record.Value,
+                record.ValueSubject ?? await FindSubjectAsync(record.Value, "value")
+            ),
         };
+
+        async Task<string?> FindSubjectAsync(NewBytes? given, string part) =>
+            record.UseTopicSubjects
+            && given?.Text is not null
+            && request.Image.TryGetTopic(TopicNames.Schemas, out _)
+            && await SchemaResource.GetAsync(request, $"subjects/{request.Name}-{part}/versions", request.Aborted)
+                is not null
+                ? $"{request.Name}-{part}"
+                : null;
+    }
 
     private static async Task<NewBytes?> EncodeAsync(ApiRequest request, NewBytes? given, string? subject)
     {

@@ -319,8 +319,12 @@ public sealed class ApiAccessTests : IDisposable
         await anna.PostAsync<RecordReceipt>("topics/hers/records", """{"value":{"text":"private"}}""");
 
         Assert.Equal(
-            new GroupPosition("hers", 0, 0, 1, 1, null),
-            Assert.Single((await anna.GetAsync<GroupDetail>("groups/g")).Positions)
+            new GroupPosition("hers", 0, 0, 1, 1, null, LagRange: new(1, 1)),
+            Assert.Single((await anna.GetAsync<GroupDetail>("groups/g")).Positions) with
+            {
+                LagMs = null,
+                RetentionUsed = null,
+            }
         );
         Assert.Equal(["hers"], Assert.Single((await anna.GetAsync<Page<GroupSummary>>("groups")).Items).Topics);
         Assert.Contains(_log.Lines, static line =>

@@ -1,5 +1,6 @@
 using System.Net;
 using RaftLog.Admin.Models;
+using RaftLog.Configs;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.Management;
@@ -99,6 +100,56 @@ public sealed class ManagementAccessTests : IAsyncDisposable
         }
 
         Assert.False(_broker.Log.HasMessage("-secret"));
+    }
+
+    [Fact]
+    public async Task A_redrive_needs_the_ACLs_of_the_CLI_and_is_audited()
+    {
+        var root = await StartWithDataAsync();
+        await root.CreateAsync("dlq.q");
+        using var kafka = await RawClient.ConnectAsync(_broker.Server.KafkaEndpoints[0]);
+        IncrementalAlterConfigsRequest.AlterConfigsResource group = new()
+        {
+            ResourceType = (sbyte)ConfigResourceType.Group,
+            ResourceName = "q",
+            Configs = [new() { Name = GroupConfigs.DeadLetterTopic, Value = "dlq.q" }],
+        };
+        await kafka.RoundTripAsync(
+            ApiKey.IncrementalAlterConfigs,
+            new IncrementalAlterConfigsRequest { Resources = [group] },
+            1
+        );
+        await kafka.RoundTripAsync(
+            ApiKey.AlterShareGroupOffsets,
+            new AlterShareGroupOffsetsRequest
+            {
+                GroupId = "q",
+                Topics = [new() { TopicName = "t", Partitions = [new()] }],
+            },
+            0
+        );
+        var headers = ((string, string)[])[("group", "q"), ("topic", "t"), ("partition", "0"), ("offset", "0")];
+        var json = headers.Select(static h =>
+            $$$"""{"key":"__dlq.errors.{{{h.Item1}}}","value":{"text":"{{{h.Item2}}}"}}"""
+        );
+        await root.PostAsync<RecordReceipt>("topics/dlq.q/records", $$"""{"headers":[{{string.Join(',', json)}}]}""");
+        var anna = _broker.As("anna");
+        await root.PostAsync<ChangeReceipt>("acls", Batch("anna", "Read topic t"));
+
+        foreach (var acl in (string[])["Describe group q", "Read topic dlq.q", "Read group q.redrive"])
+        {
+            (await anna.SettledAsync("groups/q/redrive", "{}")).AssertProblem(
+                403,
+                $"lacks the permission {acl.Split(' ')[0]}"
+            );
+            await root.PostAsync<ChangeReceipt>("acls", Batch("anna", acl));
+        }
+
+        var denied = await anna.PostAsync<RedriveReceipt>("groups/q/redrive", "{}");
+        Assert.Contains("lacks the permission Write", Assert.Single(denied.LeftOut).Reason, StringComparison.Ordinal);
+        await root.PostAsync<ChangeReceipt>("acls", Batch("anna", "Write topic t"));
+        Assert.Equal(1, (await anna.PostAsync<RedriveReceipt>("groups/q/redrive", "{}")).Letters);
+        _broker.AssertAudited("anna", "group q.redrive (the progress of a redrive): None");
     }
 
     [Fact]

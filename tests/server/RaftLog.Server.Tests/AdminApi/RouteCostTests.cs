@@ -34,6 +34,9 @@ public sealed class RouteCostTests
             "verifyBackup" => """{"topicId":"AAAAAAAAAAAAAAAAAAAAAg","partition":0}""",
             "restoreBackup" => $$"""{"excludedTopics":[{{Repeat(Values, static i => $"\"t{i}\"")}}]}""",
             "moveOffsets" => $$"""{"topic":"t","to":"start","partitions":[{{Repeat(Values, static _ => "0")}}]}""",
+            "redriveDeadLetters" => $$"""{"reason":"{{new string('r', 8_000_000)}}"}""",
+            "registerSchema" =>
+                $$"""{"schema":"\"int\"","references":[{{Repeat(Values / 4, static i => $$"""{"name":"n{{i}}","subject":"s","version":1}""")}}]}""",
             "alterTopicConfigs" => $$"""{"set":{{{Repeat(Values, static i => $"\"c{i}\":\"x\"")}} } }""",
             "addPartitions" => """{"count":2147483647}""",
             "trimTopic" => $$"""{"before":"end","partitions":[{{Repeat(Values, static _ => "0")}}]}""",

@@ -1,0 +1,103 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+
+namespace RaftLog.Admin.Text;
+
+/// <summary>
+/// A condition on a field of a JSON value, such as <c>customer.country=DE</c>. An array matches if one of its elements
+/// does, unless the path names an index. A value that is no JSON, or lacks the field, never matches.
+/// </summary>
+internal sealed class FieldFilter
+{
+    internal const string Syntax = "a field's path, one of = != < <= > >=, and a value, such as customer.country=DE";
+
+    /// <summary>An operator precedes those that it starts with.</summary>
+    private static readonly (string Text, Func<int, bool> Accepts)[] Operators =
+    [
+        ("!=", static order => order != 0),
+        ("<=", static order => order <= 0),
+        (">=", static order => order >= 0),
+        ("==", static order => order == 0),
+        ("=", static order => order == 0),
+        ("<", static order => order < 0),
+        (">", static order => order > 0),
+    ];
+
+    private readonly string _path;
+    private readonly string _value;
+    private readonly (string Text, Func<int, bool> Accepts) _operator;
+
+    private FieldFilter(string path, (string, Func<int, bool>) comparison, string value) =>
+        (_path, _operator, _value) = (path, comparison, value is ['"', .. var quoted, '"'] ? quoted : value);
+
+    /// <exception cref="FormatException">The message is <see cref="Syntax"/>.</exception>
+    internal static FieldFilter Parse(string text)
+    {
+        var at = text.AsSpan().IndexOfAny("=!<>");
+        var comparison = Array.Find(Operators, each =>
+            at > 0 && text.AsSpan(at).StartsWith(each.Text, StringComparison.Ordinal)
+        );
+        return comparison.Text is null || string.IsNullOrWhiteSpace(text[..at])
+            ? throw new FormatException(Syntax)
+            : new(text[..at].Trim(), comparison, text[(at + comparison.Text.Length)..].Trim());
+    }
+
+    internal bool Matches(ReadOnlySpan<byte> value)
+    {
+        var json = value.StartsWith(Encoding.UTF8.Preamble) ? value[Encoding.UTF8.Preamble.Length..] : value;
+        if (json.TrimStart(" \t\r\n"u8) is not [(byte)'{' or (byte)'[', ..])
+            return false;
+        try
+        {
+            return Matches(JsonElement.Parse(json), _path);
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            // The JSON is malformed, or a string has a lone surrogate.
+            return false;
+        }
+    }
+
+    /// <summary>
+    /// Returns the rest of a path after a name, which may contain dots; null if the path has another.
+    /// </summary>
+    private static string? After(string path, string name) =>
+        path == name ? ""
+        : path.StartsWith(name + ".", StringComparison.Ordinal) ? path[(name.Length + 1)..]
+        : null;
+
+    private bool Matches(JsonElement element, string path) =>
+        element.ValueKind switch
+        {
+            JsonValueKind.Object => element
+                .EnumerateObject()
+                .Any(field => After(path, field.Name) is { } rest && Matches(field.Value, rest)),
+            JsonValueKind.Array => element
+                .EnumerateArray()
+                .Index()
+                .Any(each => Matches(each.Item, After(path, $"{each.Index}") ?? path)),
+            _ => path.Length == 0
+                && (Compare(element) is { } order ? _operator.Accepts(order) : _operator.Text == "!="),
+        };
+
+    /// <summary>
+    /// Compares a number by its value, and anything else as text. Null if only the field is a number.
+    /// </summary>
+    private int? Compare(JsonElement field)
+    {
+        if (field.ValueKind != JsonValueKind.Number)
+            return string.CompareOrdinal(
+                field.ValueKind == JsonValueKind.String ? field.GetString() : field.GetRawText(),
+                _value
+            );
+        if (
+            field.TryGetDecimal(out var exact)
+            && decimal.TryParse(_value, NumberStyles.Float, CultureInfo.InvariantCulture, out var wanted)
+        )
+            return exact.CompareTo(wanted);
+        return double.TryParse(_value, NumberStyles.Float, CultureInfo.InvariantCulture, out var rounded)
+            ? field.GetDouble().CompareTo(rounded)
+            : null;
+    }
+}
