@@ -133,8 +133,18 @@ groups:
 
   - name: raftlog-clients
     rules:
+      # The brokers that have no controller, although their cluster has one. Their view of the cluster is stale.
+      - record: raftlog:cut_off
+        expr: raftlog_cluster_controller_id == -1 and on (job, namespace) raftlog_cluster_active_controller == 1
+
+      # The controller's view decides. The replicas' own views count only while there is no controller.
       - alert: RaftLogPartitionsWithoutLeader
-        expr: sum by (job, namespace) (raftlog_partitions_leaderless) > 0 or max by (job, namespace) (raftlog_cluster_offline_partitions) > 0
+        expr: |-
+          max by (job, namespace) (raftlog_cluster_offline_partitions unless on (job, namespace, instance) raftlog:cut_off) > 0
+          or (
+            sum by (job, namespace) (raftlog_partitions_leaderless or raftlog_partitions_leader_unknown) > 0
+            unless on (job, namespace) raftlog_cluster_active_controller == 1
+          )
         for: 1m
         labels: { severity: critical, problem: leaderless }
         annotations:
@@ -176,7 +186,7 @@ groups:
           description: The load exceeds the throughput of the disks, or their storage system has a fault. Leadership does not move.
 
       - alert: RaftLogBrokerFenced
-        expr: max by (job, namespace) (raftlog_cluster_fenced_brokers) > 0
+        expr: max by (job, namespace) (raftlog_cluster_fenced_brokers unless on (job, namespace, instance) raftlog:cut_off) > 0
         for: 5m
         labels: { severity: warning, problem: brokerDown }
         annotations:
@@ -284,15 +294,25 @@ groups:
             unless last_over_time(raftlog_share_records_total[5m]) == last_over_time(raftlog_share_records_total[1h] offset 5m)
           )
 
+      # Where the lag is not known exactly, either bound can show that it grows.
+      - record: raftlog:group_lag_max
+        expr: max by (job, namespace, group, bound) (raftlog_group_lag_max or raftlog_group_lag_max_bound)
+
       - alert: RaftLogGroupFallsBehind
-        expr: >-
-          max by (job, namespace, group) (raftlog_group_lag_max) > 10000
-          and max by (job, namespace, group) (raftlog_group_lag_max) > max by (job, namespace, group) (raftlog_group_lag_max offset 10m)
+        expr: max by (job, namespace, group) (raftlog:group_lag_max > 10000 > raftlog:group_lag_max offset 10m)
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: Group {{ $labels.group }} is more than 10,000 records behind, and its lag grows.
           description: If one partition lags, check its consumer and the record being processed. If all lag, add consumers.
+
+      - alert: RaftLogGroupNearRetention
+        expr: max by (job, namespace, group) (raftlog_group_retention_used_ratio) > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Retention will soon delete records that group {{ $labels.group }} has not read.
+          description: raftlog group describe names the partition. Start or add consumers, or raise the topic's retention. Delete the group if it is abandoned.
 
       - alert: RaftLogQueueFallsBehind
         expr: >-
@@ -322,6 +342,20 @@ groups:
         annotations:
           summary: The dead letters of share group {{ $labels.group }} cannot be written, and its deliveries will stop at the in-flight limit.
           description: Run raftlog explain group for the reason. The dead-letter topic must exist, be online and accept dead letters.
+
+      # The second part covers a group whose letters cannot be counted, because it shares its topic.
+      - alert: RaftLogDeadLettersWaiting
+        expr: |-
+          max by (job, namespace, group) (raftlog_share_dead_letters_waiting) > 0
+          or (
+            sum by (job, namespace, group) (max_over_time(raftlog:share_records:risen5m{event="dead_lettered"}[10m]))
+            unless on (job, namespace, group) raftlog_share_dead_letters_waiting
+          )
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Share group {{ $labels.group }} has dead letters that wait for a redrive.
+          description: Fix the cause of the failures, and run raftlog queue redrive. To give the letters up, add --discard.
 
       - alert: RaftLogQueueLosesRecords
         expr: sum by (job, namespace, group) (max_over_time(raftlog:share_records:risen5m{event=~"trimmed|discarded"}[5m])) > 0
@@ -397,12 +431,31 @@ groups:
           summary: The source {{ $labels.source }} has records that the promoted topics lack. A producer may still write there.
           description: raftlog mirror status --partitions shows their offsets. Move the producer, and append the records with raftlog topic copy.
 
+  # An absent series cannot raise its alert.
+  - name: raftlog-metrics
+    rules:
+      - alert: RaftLogMetricsOmitted
+        expr: max by (job, namespace, kind) (raftlog_metrics_omitted) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The metrics of {{ $labels.job }} omit some {{ $labels.kind }}, whose alerts cannot fire.
+          description: Live groups and queues are exported first. Delete the abandoned ones with raftlog group delete. See docs/reference/alerts.md.
+
+      - alert: RaftLogMetricsSampleFails
+        expr: raftlog_metrics_sample_failed == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Broker {{ $labels.instance }} cannot sample its {{ $labels.source }} metrics in time, so their alerts cannot fire.
+          description: Look for a lack of CPU time, a hung broker, or very many groups.
+
   # Every problem of raftlog cluster health raises an alert here, unless an alert above has its code as the label problem.
   - name: raftlog-health
     rules:
       - record: raftlog:problems_without_alert
         expr: |-
-          max by (job, namespace, problem, severity) (raftlog_cluster_problems) > 0
+          max by (job, namespace, problem, severity) (raftlog_cluster_problems unless on (job, namespace, instance) raftlog:cut_off) > 0
           unless on (job, namespace, problem) ALERTS{alertname!~"RaftLogCluster(Critical|Degraded)"}
 
       - alert: RaftLogClusterCritical

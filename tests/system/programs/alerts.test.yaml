@@ -203,6 +203,7 @@ tests:
       - { series: 'raftlog_share_dead_letters_pending{job="raftlog",group="mailers"}', values: 0x9 3x60 }
       - { series: 'raftlog_share_dead_letters_pending{job="raftlog",group="busy"}', values: 3x70 }
       - { series: 'raftlog_share_records_total{job="raftlog",group="busy",event="dead_lettered"}', values: 0+5x70 }
+      - { series: 'raftlog_share_dead_letters_waiting{job="raftlog",group="busy"}', values: 0x70 }
     promql_expr_test:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
       - expr: ALERTS
@@ -555,6 +556,7 @@ tests:
     input_series:
       - { series: 'raftlog_share_dead_letters_pending{job="pods",namespace="shop",group="new"}', values: _x10 3x60 }
       - { series: 'raftlog_share_records_total{job="pods",namespace="shop",instance="a",group="new",event="dead_lettered"}', values: _x10 5x60 }
+      - { series: 'raftlog_share_dead_letters_waiting{job="pods",namespace="shop",instance="a",group="new"}', values: 0x70 }
     promql_expr_test:
       - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: [] }
       - expr: ALERTS{alertstate="firing"}
@@ -734,3 +736,86 @@ tests:
       - expr: ALERTS{alertstate="firing",severity="warning"}
         eval_time: 20m
         exp_samples: [{ labels: 'ALERTS{alertname="RaftLogClusterDegraded",alertstate="firing",severity="warning",problem="defaultsDiffer",job="raftlog"}', value: 1 }]
+
+  # A member is stuck in a partition without a commit. The other group has an idle partition without one.
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_group_lag_max_bound{job="raftlog",instance="a",group="stuck",bound="lower"}', values: 0x70 }
+      - { series: 'raftlog_group_lag_max_bound{job="raftlog",instance="a",group="stuck",bound="upper"}', values: 0x9 20000+1000x60 }
+      - { series: 'raftlog_group_lag_max_bound{job="raftlog",instance="a",group="latest",bound="upper"}', values: 900000x70 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 24m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 25m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogGroupFallsBehind",severity="warning",group="stuck",alertstate="firing",job="raftlog"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_group_retention_used_ratio{job="raftlog",instance="a",group="billing"}', values: 0.5x9 0.9x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogGroupNearRetention",severity="warning",group="billing",alertstate="firing",job="raftlog"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_share_dead_letters_waiting{job="raftlog",instance="a",group="mailers"}', values: 0x9 37x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDeadLettersWaiting",severity="warning",group="mailers",alertstate="firing",job="raftlog"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_metrics_omitted{job="raftlog",instance="a",kind="groups"}', values: 0x9 5x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 24m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 25m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogMetricsOmitted",severity="warning",kind="groups",alertstate="firing",job="raftlog"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_metrics_sample_failed{job="raftlog",instance="a",source="groups"}', values: 0x9 1x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogMetricsSampleFails",severity="warning",instance="a",source="groups",alertstate="firing",job="raftlog"}', value: 1 }]
+
+  # The majority is lost, so only the surviving replicas can report their partitions.
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_partitions_leader_unknown{job="raftlog",instance="a"}', values: 0x9 3x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 11m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogPartitionsWithoutLeader",severity="critical",problem="leaderless",alertstate="firing",job="raftlog"}', value: 1 }]
+
+  # Broker b is cut off. It is of an earlier release, which exports its own view as fact.
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_cluster_active_controller{job="raftlog",instance="a"}', values: 1x70 }
+      - { series: 'raftlog_cluster_fenced_brokers{job="raftlog",instance="a"}', values: 0x9 1x60 }
+      - { series: 'raftlog_cluster_controller_id{job="raftlog",instance="b"}', values: 1x8 -1x61 }
+      - { series: 'raftlog_partitions_leaderless{job="raftlog",instance="b"}', values: 0x9 3x60 }
+      - { series: 'raftlog_cluster_offline_partitions{job="raftlog",instance="b"}', values: _x10 3x60 }
+      - { series: 'raftlog_cluster_problems{job="raftlog",instance="b",problem="noController",severity="error"}', values: _x10 1x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogBrokerFenced",severity="warning",problem="brokerDown",alertstate="firing",job="raftlog"}', value: 1 }]
+
+  # The letters of a shared topic have no count.
+  - interval: 1m
+    input_series:
+      - { series: 'raftlog_share_records_total{job="raftlog",group="mailers",event="dead_lettered"}', values: 0x9 37x60 }
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 14m, exp_samples: [] }
+      - expr: ALERTS
+        eval_time: 15m
+        exp_samples: [{ labels: 'ALERTS{alertname="RaftLogDeadLettersWaiting",alertstate="firing",severity="warning",job="raftlog",group="mailers"}', value: 1 }]

@@ -1,16 +1,14 @@
 #!/usr/bin/env bash
 # Tests the dashboards and alert rules of docs/deploy/monitoring with Prometheus scraping three active brokers.
-#   tests/system/programs/monitoring.sh BROKER
+#   tests/system/programs/monitoring.sh BROKER CLI
 # Needs prometheus, promtool, kcat, jq, curl, openssl and python3.
 set -u
-broker=${1:?usage: monitoring.sh BROKER}
+broker=${1:?usage: monitoring.sh BROKER CLI} cli=${2:?usage: monitoring.sh BROKER CLI}
 . "$(dirname "$0")/../lib.sh"
 here=$repository/tests/system/programs
 docs=$repository/docs
-monitoring=$docs/deploy/monitoring
+. "$here/prometheus.sh"
 needs prometheus promtool kcat jq curl openssl python3
-
-ask() { curl -sS --noproxy '*' -m 30 "http://$prometheus/api/v1/$1" "${@:2}"; }
 
 # has_series: each expression on the standard input parses and gives at least one series.
 has_series() {
@@ -24,12 +22,13 @@ has_series() {
 }
 holds() { printf '%s\n' "$@" | has_series; }
 
-# Substitutes the default values of the Grafana variables.
-# shellcheck disable=SC2016 # The shell must not expand them.
-filled() { sed -E 's/\$job/raftlog/g; s/\$(instance|topic|group)/.+/g; s/\$__rate_interval/5m/g'; }
 selectors() { grep -oE '\b((raftlog|process)_[a-z_]+(\{[^}]*\})?|up\{[^}]*\})' | sort -u; }
 
-panels_show_something() { jq -r '.panels[].targets[]?.expr' "$1" | filled | tee "$work/panels" | has_series && selectors <"$work/panels" | has_series; }
+# A healthy cluster has no series of offline partitions. incidents.sh checks that panel.
+panels_show_something() {
+  jq -r '.panels[].targets[]?.expr' "$1" | filled | tee "$work/panels" | has_series &&
+    selectors <"$work/panels" | grep -v '^raftlog_cluster_offline_partitions' | has_series
+}
 variables_have_values() {
   jq -r '.templating.list[] | select(.type == "query").query' "$1" | filled | sed -E 's/^label_values\((.*), (\w+)\)$/count by (\2) (\1) unless on (\2) vector(1)/' | has_series
 }
@@ -48,15 +47,6 @@ page_names_what_is_there() { grep -oE '`kafka_[a-z_]+`' "$docs/operating/monitor
 alerts_are() {
   diff <(ask alerts | jq -r '.data.alerts[].labels.alertname' | grep -vxE 'RaftLogDisk(Filling|Slow)' | sort -u) <(for name; do echo "$name"; done)
 }
-
-# kcat has no share groups. This AlterShareGroupOffsets request creates the group `mailers` at offset 20 of orders/0.
-create_share_group() (
-  for port in $(kcat -b "$servers" -L -J | jq -r '.brokers[].name | split(":")[1]'); do
-    exec 3<>"/dev/tcp/127.0.0.1/$port"
-    printf '\0\0\0\x2b\0\x5b\0\0\0\0\0\x01\0\0\0\x08mailers\x02\x07orders\x02\0\0\0\0\0\0\0\0\0\0\0\x14\0\0\0' >&3
-    timeout 30 head -c 4 <&3 >/dev/null || exit
-  done
-)
 
 register_schema() {
   local registry
@@ -105,17 +95,12 @@ END
 plan_cluster --config "$work/broker.yaml"
 require "the brokers start" start_nodes 1 2 3
 admin=http://127.0.0.1:${admin_ports[1]}
-targets=$(printf '"127.0.0.1:%s"\n' "${admin_ports[@]:1}" | paste -sd ,)
-
-sed "s|15s|1s|; s|targets: .*|targets: [$targets]|; s|alerts.yaml|\"$monitoring/alerts.yaml\"|" "$monitoring/prometheus.yaml" >"$work/prometheus.yaml"
-launch prometheus prometheus --config.file="$work/prometheus.yaml" --storage.tsdb.path="$work/series" --web.listen-address=127.0.0.1:0
-require "Prometheus starts" await_line prometheus 'Server is ready'
-prometheus=$(sed -n 's/.*msg="Listening on" address=//p' "$work/prometheus.log")
+require "Prometheus starts" start_prometheus "$monitoring/alerts.yaml"
 
 # Produce 30 records, consume 10 in a group, and request something that does not exist.
 check "records are written" timeout 60 kcat -b "$servers" -P -t orders -p 0 -X enable.idempotence=true < <(seq 30)
 check "a group reads some" timeout 60 kcat -b "$servers" -G billing -X auto.offset.reset=earliest -c 10 orders
-check "a share group is created" create_share_group
+check "a queue is created" "$cli" -b "$servers" queue create mailers orders
 check "a schema is registered" soon register_schema
 timeout 10 kcat -b "$servers" -L -t 'no such topic' >/dev/null 2>&1
 
