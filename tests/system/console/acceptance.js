@@ -11,6 +11,7 @@ import { operations } from './suites/operations.js';
 import { firstSteps, pages } from './suites/pages.js';
 import { queues } from './suites/queues.js';
 import { records } from './suites/records.js';
+import { resend } from './suites/resend.js';
 import { schemas } from './suites/schemas.js';
 import { shell } from './suites/shell.js';
 import { permissions, trouble } from './suites/trouble.js';
@@ -29,7 +30,7 @@ const tab = await openTab(browser, cluster.origin());
 
 await firstSteps({ cluster, tab });
 const scene = { cluster, browser, tab, executable, ...(await fill(cluster)) };
-for (const suite of [pages, records, writes, explain, shell, looks, queues, permissions, trouble]) await suite(scene);
+for (const suite of [pages, records, writes, explain, shell, looks, queues, resend, permissions, trouble]) await suite(scene);
 await schemas(scene);
 await operations(scene);
 await mirrors(scene);

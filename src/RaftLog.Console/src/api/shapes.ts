@@ -236,6 +236,8 @@ export interface Bytes {
     base64: string;
     size: number;
     isTruncated: boolean;
+    /** JSON with its optional escapes resolved, if it has any. */
+    text?: string;
     decoded?: { schemaId: string; schemaType: string; json: string | null; problem: string | null; warning?: string };
 }
 
@@ -260,17 +262,32 @@ export interface Produced {
     offset: Long;
 }
 
-export interface GroupSummary {
+/** A count, as far as it is known. It is exact if both bounds are equal. */
+export interface CountRange {
+    min: number;
+    max: number | null;
+}
+
+/** The ranges are null where a coordinator of an earlier release has responded. */
+export interface Lagging {
+    lag: number | null;
+    lagRange: CountRange | null;
+    lagMs: CountRange | null;
+}
+
+export interface GroupSummary extends Lagging {
     id: string;
     type: string;
     state: string;
     coordinator: number | null;
     members: number | null;
     topics: string[];
-    lag: number | null;
+    isNearRetention: boolean;
+    deadLetters: { topic: string; waiting: CountRange } | null;
 }
 
-export interface Group extends PartialResponse, Omit<GroupSummary, 'members' | 'topics'> {
+export interface Group extends PartialResponse, Omit<GroupSummary, 'members' | 'topics' | 'isNearRetention'> {
+    warnings: string[];
     assignor: string | null;
     members: Member[];
     positions: Position[];
@@ -294,15 +311,20 @@ export interface QueuePartition {
     deadLetterFailure: string | null;
 }
 
-export interface Position {
+export interface Position extends Lagging {
     /** Only in a share group. */
     queue?: QueuePartition | null;
     topic: string;
     partition: number;
     committedOffset: Long | null;
     endOffset: Long | null;
-    lag: number | null;
     member: string | null;
+}
+
+export interface Redrive {
+    letters: number;
+    leftOut: { letters: number; first: string; reason: string }[];
+    warnings: string[];
 }
 
 export interface OffsetReset {

@@ -5,7 +5,7 @@ import type { Config } from '../api/shapes';
 import { notice } from '../parts/blocks';
 import { ConfirmDialog } from '../parts/confirm';
 import { field, FormDialog } from '../parts/dialog';
-import { meaningOf, unitHint, withoutUnit } from '../text/config';
+import { meaningOf, unitHint } from '../text/config';
 
 const retentionConfigs = [
     'retention.ms',
@@ -36,7 +36,7 @@ export class EditConfigDialog extends FormDialog {
     }
 
     private get value(): string {
-        return withoutUnit(this.config.name, this.fieldValue('value').trim());
+        return this.fieldValue('value').trim();
     }
 
     protected override fields() {

@@ -1,6 +1,6 @@
 /** Keeps the pages from presenting a partial response as a whole one: no rows then mean "unknown", and a count is a lower bound. */
 
-import type { PartialResponse } from '../api/shapes';
+import type { CountRange, PartialResponse } from '../api/shapes';
 import { count, plural, unknown } from '../text/format';
 import { empty } from './blocks';
 
@@ -30,6 +30,13 @@ export function emptyOrUnknown(source: Source, label: string, none: unknown) {
 export function countOf(source: Source, value: number | null | undefined): string {
     if (isComplete(source)) return count(value);
     return value ? `≥ ${count(value)}` : unknown;
+}
+
+/** Formats an exact value, its two bounds, or its lower bound. */
+export function rangeOf(range: CountRange | null | undefined, format: (value: number) => string = count): string {
+    if (!range || (range.max === null && range.min === 0)) return unknown;
+    if (range.max === null) return `≥ ${format(range.min)}`;
+    return range.min === range.max ? format(range.min) : `${format(range.min)} to ${format(range.max)}`;
 }
 
 export function pluralOf(source: Source, value: number, noun: string): string {

@@ -58,6 +58,10 @@ export abstract class FormDialog extends Dialog {
         return this.querySelector<HTMLInputElement>(`[name=${name}]`)?.value ?? '';
     }
 
+    protected isChecked(name: string): boolean {
+        return this.querySelector<HTMLInputElement>(`[name=${name}]`)?.checked ?? false;
+    }
+
     /** Parses the lines of a form control as `name=value` pairs. */
     protected pairs(name: string): [string, string][] {
         return this.fieldValue(name)

@@ -14,7 +14,7 @@ import { timeOfDay, words } from '../text/format';
 import { Keyboard, ShortcutsDialog } from './keyboard';
 import { Palette } from './palette';
 import { currentRoute, href } from './route';
-import { pageAt, sections, type Section } from './sections';
+import { menu, pageAt, sections, type Section } from './sections';
 import { isDark, themeChanged, toggleTheme } from './theme';
 
 /** A rate needs two samples, so the second is requested early. */
@@ -24,6 +24,8 @@ const secondSampleMs = 500;
 @customElement('rl-app')
 export class App extends View {
     @state() private route = currentRoute();
+    /** Only a small window collapses the menu. */
+    @state() private isMenuOpen = false;
     @query('main') private main!: HTMLElement;
 
     readonly #traffic = new TrafficHistory();
@@ -46,6 +48,8 @@ export class App extends View {
         const current = this.route.path[0] ?? 'overview';
         const entry = ({ name, title }: Section) =>
             html`<a href=${href([name])} aria-current=${name === current ? 'page' : nothing}>${icon(name)}${title}</a>`;
+        const group = ([heading, entries]: (typeof menu)[number]) =>
+            html`<div role="group" aria-label=${heading || nothing}>${heading ? html`<p aria-hidden="true">${heading}</p>` : nothing}${entries.map(entry)}</div>`;
         const retryNotice = `${overview ? `Showing data as of ${timeOfDay(at)}. ` : ''}Retrying automatically.`;
         return html`
             <header class="side">
@@ -61,7 +65,8 @@ export class App extends View {
                     ${icon('search')}Go to
                     <kbd>Ctrl K</kbd>
                 </button>
-                <nav aria-label="Sections">${sections.map(entry)}</nav>
+                <button class="menu" aria-expanded=${this.isMenuOpen} aria-controls="menu" @click=${() => (this.isMenuOpen = !this.isMenuOpen)}>${icon('menu')}Menu</button>
+                <nav id="menu" aria-label="Sections" class=${this.isMenuOpen ? 'open' : nothing} @click=${() => (this.isMenuOpen = false)}>${menu.map(group)}</nav>
                 <div class="foot">
                     ${overview ? html`<p>Broker ${overview.broker} · ${overview.version} <br />${visible(overview.user)}</p>` : nothing}
                     <div class="beside">

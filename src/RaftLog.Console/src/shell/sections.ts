@@ -10,6 +10,7 @@ import '../pages/disks';
 import '../pages/events';
 import '../pages/groups/group';
 import '../pages/groups/list';
+import '../pages/groups/queues';
 import '../pages/mirrors';
 import '../pages/overview';
 import '../pages/raft';
@@ -34,24 +35,48 @@ export interface Section {
     readonly key: string;
 }
 
-export const sections: readonly Section[] = [
-    { name: 'overview', title: 'Overview', key: 'o' },
-    { name: 'topics', title: 'Topics', key: 't' },
-    { name: 'schemas', title: 'Schemas', key: 's' },
-    { name: 'groups', title: 'Groups', key: 'g' },
-    { name: 'transactions', title: 'Transactions', key: 'x' },
-    { name: 'brokers', title: 'Brokers', key: 'b' },
-    { name: 'reassignments', title: 'Reassignments', key: 'm' },
-    { name: 'balancer', title: 'Balancer', key: 'l' },
-    { name: 'raft', title: 'Raft', key: 'r' },
-    { name: 'disks', title: 'Disks', key: 'd' },
-    { name: 'backups', title: 'Backups', key: 'c' },
-    { name: 'mirrors', title: 'Mirrors', key: 'i' },
-    { name: 'events', title: 'Events', key: 'e' },
-    { name: 'users', title: 'Users', key: 'u' },
-    { name: 'acls', title: 'ACLs', key: 'a' },
-    { name: 'quotas', title: 'Quotas', key: 'q' },
+/** The menu's groups. The first has no heading. */
+export const menu: readonly (readonly [heading: string, sections: readonly Section[]])[] = [
+    ['', [{ name: 'overview', title: 'Overview', key: 'o' }]],
+    [
+        'Data',
+        [
+            { name: 'topics', title: 'Topics', key: 't' },
+            { name: 'schemas', title: 'Schemas', key: 's' },
+            { name: 'groups', title: 'Groups', key: 'g' },
+            { name: 'queues', title: 'Queues', key: 'w' },
+            { name: 'transactions', title: 'Transactions', key: 'x' },
+        ],
+    ],
+    [
+        'Cluster',
+        [
+            { name: 'brokers', title: 'Brokers', key: 'b' },
+            { name: 'reassignments', title: 'Reassignments', key: 'm' },
+            { name: 'balancer', title: 'Balancer', key: 'l' },
+            { name: 'raft', title: 'Raft', key: 'r' },
+            { name: 'disks', title: 'Disks', key: 'd' },
+            { name: 'events', title: 'Events', key: 'e' },
+        ],
+    ],
+    [
+        'Recovery',
+        [
+            { name: 'backups', title: 'Backups', key: 'c' },
+            { name: 'mirrors', title: 'Mirrors', key: 'i' },
+        ],
+    ],
+    [
+        'Security',
+        [
+            { name: 'users', title: 'Users', key: 'u' },
+            { name: 'acls', title: 'ACLs', key: 'a' },
+            { name: 'quotas', title: 'Quotas', key: 'q' },
+        ],
+    ],
 ];
+
+export const sections: readonly Section[] = menu.flatMap(([, group]) => group);
 
 /** Each topic, group or broker gets a new element, so that the previous page's data never appears under the new name. */
 export function pageAt([section = 'overview', name, tab = '']: readonly string[], cluster: Cluster) {
@@ -64,6 +89,8 @@ export function pageAt([section = 'overview', name, tab = '']: readonly string[]
             return name ? keyed(name, html`<rl-subject .name=${name}></rl-subject>`) : html`<rl-subjects></rl-subjects>`;
         case 'groups':
             return name ? keyed(name, html`<rl-group .name=${name}></rl-group>`) : html`<rl-groups></rl-groups>`;
+        case 'queues':
+            return name ? keyed(name, html`<rl-group .name=${name} section="Queues"></rl-group>`) : html`<rl-queues></rl-queues>`;
         case 'brokers':
             return name
                 ? keyed(name, html`<rl-broker .name=${name} .tab=${tab} .cluster=${cluster}></rl-broker>`)

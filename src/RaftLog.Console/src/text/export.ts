@@ -37,7 +37,8 @@ export const csv: ExportFormat = {
         const { key, keyBase64 } = shownFieldOf('key', record.key);
         const { value, valueBase64 } = shownFieldOf('value', record.value);
         const headers = record.headers.length > 0 ? JSON.stringify(headersOf(record)) : null;
-        const texts = [key, value, headers, keyBase64, valueBase64].map(cell);
+        // Base64 may start with a plus sign, but has no parenthesis for a function call.
+        const texts = [...[key, value, headers].map(cell), ...[keyBase64, valueBase64].map((text) => (text == null ? '' : `"${text}"`))];
         return `${[cell(topic), record.partition, record.offset, timeOf(record), ...texts].join()}\r\n`;
     },
 };

@@ -115,8 +115,11 @@ export async function act(tab, button, fields) {
     await submit(tab, fields);
 }
 
-/** Checks the view's accessibility and layout, and keeps a picture if RAFTLOG_SCREENSHOTS names a folder. */
+/** Checks the view's accessibility and layout, and keeps a picture in each theme if RAFTLOG_SCREENSHOTS names a folder. */
 export async function inspect(tab, name) {
-    if (process.env.RAFTLOG_SCREENSHOTS) await tab.screenshot({ path: join(process.env.RAFTLOG_SCREENSHOTS, `${name}.png`) });
+    for (const colorScheme of process.env.RAFTLOG_SCREENSHOTS ? ['dark', 'light'] : []) {
+        await tab.emulateMedia({ colorScheme });
+        await tab.screenshot({ path: join(process.env.RAFTLOG_SCREENSHOTS, `${name}-${colorScheme}.png`) });
+    }
     await isPresentable(tab);
 }

@@ -42,6 +42,19 @@ export async function looks({ tab }) {
             },
         );
     }
+
+    await check('on a phone, the menu is collapsed until it is opened', tab, async () => {
+        const [size, link] = [tab.viewportSize(), tab.getByRole('link', { name: 'Queues' })];
+        await tab.setViewportSize({ width: 360, height: 640 });
+        await tab.go('overview');
+        await link.waitFor({ state: 'hidden' });
+        await click(tab, 'Menu');
+        if (process.env.RAFTLOG_SCREENSHOTS) await tab.screenshot({ path: `${process.env.RAFTLOG_SCREENSHOTS}/phone-menu.png` });
+        await link.click();
+        await sees(tab, 'No queues to show');
+        await link.waitFor({ state: 'hidden' });
+        await tab.setViewportSize(size);
+    });
 }
 
 /** What the tab shows now passes axe's rules, and nothing of it is beyond the edge of a phone's screen but inside a table that scrolls. */

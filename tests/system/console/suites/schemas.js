@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { openTab } from '../browser.js';
 import { check, click, sees } from '../checks.js';
 import { Cluster } from '../cluster.js';
-import { act } from '../management/scene.js';
+import { act, fill, inspect, submit, submitButton } from '../management/scene.js';
 
 /** Uses a broker of its own, so that the registry's topic does not change what the other suites count. */
 export async function schemas({ browser, executable }) {
@@ -35,7 +35,6 @@ export async function schemas({ browser, executable }) {
             .first()
             .click();
         await tab.locator('dialog [name=value]').fill('{"item":"tea"}');
-        await tab.locator('[name=valueSubject]').fill('typed-value');
         await click(tab.getByRole('dialog'), 'Produce');
         await tab.getByText('Show it').click();
         await sees(tab, 'AVRO schema 2');
@@ -52,6 +51,27 @@ export async function schemas({ browser, executable }) {
         const { offset, valueSchemaId, valueDecoded } = JSON.parse(await exported('jsonl'));
         assert.deepEqual([offset, valueSchemaId, valueDecoded], [1, 2, { item: 'rum', note: '<b>none</b>' }]);
         assert.match(await exported('csv'), /,"\{""item"":""rum"",""note"":""<b>none<\/b>""\}",,,"AAAAAAI/);
+    });
+
+    await check('a schema is registered only if it is compatible', tab, async () => {
+        const withField = (field) => JSON.stringify({ type: 'record', name: 'Order', fields: [item, field] });
+        await tab.go('schemas/typed-value');
+        await click(tab, 'Register a version');
+        await fill(tab, { schema: withField({ name: 'count', type: 'int' }) });
+        await sees(tab, /BACKWARD: the new schema \(reader\) cannot read version 2/);
+        assert.equal(await submitButton(tab).getAttribute('aria-disabled'), 'true');
+        await inspect(tab, 'register-schema');
+        await fill(tab, { schema: withField({ name: 'count', type: 'int', default: 1 }) });
+        await sees(tab, 'meets the compatibility level');
+        await submit(tab);
+        await sees(tab, 'Changes from version 2 to 3');
+
+        await tab.go('schemas');
+        await click(tab, 'Register a schema');
+        await fill(tab, { subject: 'notes-value', schemaType: 'JSON', schema: '{"type": "string"}' });
+        await sees(tab, 'meets the compatibility level');
+        await submit(tab);
+        await tab.getByRole('link', { name: 'notes-value' }).waitFor();
     });
     await tab.close();
 }

@@ -5,18 +5,23 @@ import { Poll } from '../../api/poll';
 import type { Group, Member, Position } from '../../api/shapes';
 import { Actions } from '../../parts/actions';
 import { renderResponse, dataWarnings } from '../../parts/response';
-import { card, clipped, figures, meter, partitionLink } from '../../parts/blocks';
+import { card, clipped, figures, notice, partitionLink } from '../../parts/blocks';
 import '../../parts/chart';
 import { whole } from '../../parts/completeness';
 import { heading, Page } from '../../parts/page';
-import { numbers, pagedTable, type Table } from '../../parts/table';
+import { pagedTable, type Table } from '../../parts/table';
 import { visible } from '../../text/decode';
-import { compact, count, largest, unknown } from '../../text/format';
+import { compact, count, unknown } from '../../text/format';
 import { ExplainDialog } from '../explain';
 import { deleteGroupDialog, DeleteOffsetsDialog } from './delete';
+import { lagColumns, lagOf, lagTimeOf } from './lag';
 import { groupStatus } from './list';
 import { queuePartitions, queueSummary } from './queue';
+import { RedriveDialog } from './redrive';
 import { ResetOffsetsDialog } from './reset';
+
+const withoutOffset =
+    'Some assigned partitions have no committed offset. Their lag depends on auto.offset.reset, so it is shown as a range.';
 
 const members: Table<Member> = {
     label: 'Members',
@@ -42,6 +47,7 @@ const members: Table<Member> = {
 @customElement('rl-group')
 export class GroupPage extends Page {
     @property() name = '';
+    @property() section: 'Groups' | 'Queues' = 'Groups';
 
     readonly #lags = new History<'lag'>();
     readonly #group = new Poll<Group>(this, () => `groups/${encodeURIComponent(this.name)}`, {
@@ -58,7 +64,7 @@ export class GroupPage extends Page {
             group ? this.changeButtons(group) : nothing,
         ];
         return [
-            heading(this.name, { up: 'Groups', beside: group && groupStatus(group.state), actions }),
+            heading(this.name, { up: this.section, beside: group && groupStatus(group.state), actions }),
             dataWarnings(this.#group),
             this.#actions.receipt(),
             renderResponse(this.#group, (value) => this.content(value)),
@@ -68,11 +74,15 @@ export class GroupPage extends Page {
     private content(group: Group) {
         const lines = [{ name: 'records', values: this.#lags.valuesOf('lag') }];
         const isQueue = group.type === 'share';
+        const hasNoOffset = !isQueue && group.positions.some(({ committedOffset, lagRange }) => committedOffset === null && lagRange?.max);
         return [
+            group.warnings.map((warning) => notice('warn', visible(warning))),
+            hasNoOffset ? notice('quiet', withoutOffset) : nothing,
             isQueue
                 ? queueSummary(group)
                 : figures(
-                      ['Lag', count(group.lag), 'records'],
+                      ['Lag', lagOf(group), 'records'],
+                      ['Oldest unread', lagTimeOf(group)],
                       ['Members', count(group.members.length)],
                       ['Protocol', group.type],
                       ['Assignor', visible(group.assignor || unknown)],
@@ -88,18 +98,21 @@ export class GroupPage extends Page {
         ];
     }
 
-    private changeButtons({ id, positions }: Group) {
+    private changeButtons({ id, positions, deadLetters }: Group) {
         const topics = [...new Set(positions.map((position) => position.topic))];
         const offsetButtons = [
             this.#actions.button('Reset offsets', () => new ResetOffsetsDialog(id, topics)),
             this.#actions.button('Delete offsets', () => new DeleteOffsetsDialog(id, topics)),
         ];
-        return [topics.length > 0 ? offsetButtons : nothing, this.#actions.button('Delete', () => deleteGroupDialog(id), ['groups'])];
+        return [
+            deadLetters ? this.#actions.button('Redrive', () => new RedriveDialog(id)) : nothing,
+            topics.length > 0 ? offsetButtons : nothing,
+            this.#actions.button('Delete', () => deleteGroupDialog(id), [this.section.toLowerCase()]),
+        ];
     }
 }
 
 function positions(group: Group): Table<Position> {
-    const most = largest(group.positions, (position) => position.lag);
     const clients = new Map(group.members.map((member) => [member.id, member.clientId]));
     const nameOf = ({ topic, partition }: Position) => `${topic}-${partition}`;
     const nextRecords = (one: Position) => partitionLink(one, { partition: one.partition, from: 'offset', at: one.committedOffset });
@@ -112,7 +125,7 @@ function positions(group: Group): Table<Position> {
             { title: 'Consumer', cell: ({ member }) => clipped(clients.get(member ?? '') ?? unknown), classes: 'name minor quiet' },
             { title: 'Committed', cell: (one) => one.committedOffset ?? unknown, classes: 'number' },
             { title: 'End offset', cell: (one) => one.endOffset ?? unknown, classes: 'number minor' },
-            numbers('Lag', (one) => one.lag, { sort: 'lag', cell: ({ lag }) => meter(count(lag), lag, most, 'second') }),
+            ...lagColumns('Lag', group.positions, 'lag'),
         ],
         empty: html`<p class="empty">This group has committed no offsets.</p>`,
     };

@@ -4,12 +4,13 @@ import { pollInterval } from '../../api/intervals';
 import type { GroupSummary } from '../../api/shapes';
 import { Actions } from '../../parts/actions';
 import { dataWarnings } from '../../parts/response';
-import { choice, clipped, empty, filterBox, link, meter, noneVisible, type Options, status } from '../../parts/blocks';
+import { choice, clipped, empty, filterBox, link, noneVisible, type Options, status } from '../../parts/blocks';
 import { Listing } from '../../parts/listing';
 import { heading, Page } from '../../parts/page';
 import { numbers, type Table } from '../../parts/table';
 import { parameter } from '../../shell/route';
-import { count, largest, words } from '../../text/format';
+import { words } from '../../text/format';
+import { lagColumns } from './lag';
 
 const states: Options = [
     ['', 'All'],
@@ -49,7 +50,6 @@ export class GroupsPage extends Page {
 }
 
 export function groupTable(groups: readonly GroupSummary[], topic = ''): Table<GroupSummary> {
-    const most = largest(groups, (group) => group.lag);
     const command = `raftlog consume ${topic || 'greetings'} --group readers`;
     return {
         label: 'Groups',
@@ -58,13 +58,10 @@ export function groupTable(groups: readonly GroupSummary[], topic = ''): Table<G
         isReplicated: true,
         columns: [
             { title: 'Group', cell: ({ id }) => link(id, ['groups', id]), sort: 'name', classes: 'fill' },
-            { title: 'State', cell: ({ state }) => groupStatus(state) },
+            { title: 'State', cell: summaryStatus },
             { title: 'Topics', cell: ({ topics }) => clipped(topics.join(', ')), classes: 'minor name quiet' },
             numbers('Members', (group) => group.members, { sort: 'members', classes: 'minor' }),
-            numbers(topic ? 'Lag in all topics' : 'Lag', (group) => group.lag, {
-                sort: 'lag',
-                cell: ({ lag }) => meter(count(lag), lag, most, 'second'),
-            }),
+            ...lagColumns(topic ? 'Lag in all topics' : 'Lag', groups, 'lag'),
         ],
         empty: noneVisible(
             'groups',
@@ -72,6 +69,10 @@ export function groupTable(groups: readonly GroupSummary[], topic = ''): Table<G
             command,
         ),
     };
+}
+
+export function summaryStatus({ state, isNearRetention }: GroupSummary) {
+    return isNearRetention ? status('bad', 'Near retention') : groupStatus(state);
 }
 
 export function groupStatus(state: string) {

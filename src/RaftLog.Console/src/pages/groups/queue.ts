@@ -2,10 +2,12 @@
 import { html, nothing } from 'lit';
 import type { Group, Position } from '../../api/shapes';
 import { card, figures, notice, partitionLink } from '../../parts/blocks';
-import { countOf } from '../../parts/completeness';
+import { countOf, rangeOf } from '../../parts/completeness';
 import { numbers, pagedTable, type Table } from '../../parts/table';
+import { href } from '../../shell/route';
 import { visible } from '../../text/decode';
 import { count, sum, unknown } from '../../text/format';
+import { lagTimeOf } from './lag';
 
 const nameOf = ({ topic, partition }: Position) => `${topic}-${partition}`;
 
@@ -26,10 +28,19 @@ const partitions: Table<Position> = {
         numbers('In flight', (one) => one.queue?.inFlight ?? null, { sort: 'inFlight' }),
         numbers('Waiting', (one) => one.queue?.waiting ?? null, { sort: 'waiting' }),
         numbers('Redelivered', (one) => one.queue?.redelivered ?? null, { sort: 'redelivered', classes: 'minor' }),
-        numbers('Dead letters', (one) => one.queue?.deadLettered ?? null, { sort: 'dead', classes: 'minor' }),
+        numbers('Dead-lettered', (one) => one.queue?.deadLettered ?? null, { sort: 'dead', classes: 'minor' }),
     ],
     empty: html`<p class="empty">This share group has not started in any partition.</p>`,
 };
+
+/** The number of waiting letters, as a link to their topic. */
+export function deadLettersOf({ deadLetters }: Pick<Group, 'deadLetters'>) {
+    if (!deadLetters) return unknown;
+    const waiting = rangeOf(deadLetters.waiting);
+    return deadLetters.waiting.max === 0
+        ? waiting
+        : html`<a href=${href(['topics', deadLetters.topic])} title=${visible(deadLetters.topic)}>${waiting}</a>`;
+}
 
 export function queueSummary(group: Group) {
     const queues = group.positions.flatMap(({ queue }) => queue ?? []);
@@ -45,7 +56,9 @@ export function queueSummary(group: Group) {
             ['Backlog', total('backlog'), 'records'],
             ['In flight', total('inFlight')],
             ['Waiting', total('waiting')],
-            ['Pending dead letters', total('pendingDeadLetters')],
+            ['Oldest unfinished', lagTimeOf(group)],
+            ['Dead letters', deadLettersOf(group), group.deadLetters ? 'await a redrive' : 'no dead-letter topic'],
+            ['Pending dead letters', total('pendingDeadLetters'), 'not written yet'],
             ['Members', count(group.members.length), 'share group'],
         ),
     ];

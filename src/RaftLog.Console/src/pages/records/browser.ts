@@ -62,7 +62,7 @@ export class RecordBrowser extends Page {
     private get isLive(): boolean {
         const { value } = this.#records;
         const isHeld = this.isHoveredOrFocused && value?.nextPageToken != null;
-        return !isHeld && !value?.items.some(isOpen) && !['q', 'from', 'page'].some(parameter);
+        return !isHeld && !value?.items.some(isOpen) && !['q', 'where', 'from', 'page'].some(parameter);
     }
 
     private get awaitsTransaction(): boolean {
@@ -80,15 +80,7 @@ export class RecordBrowser extends Page {
         const searched = `Searched ${plural(value?.scannedRecords ?? 0, 'record')}, ${bytes(value?.scannedBytes)}`;
         return html`
             <div class="toolbar">
-                <input
-                    type="search"
-                    aria-label="Search keys, values and headers"
-                    placeholder="Search keys, values and headers"
-                    spellcheck="false"
-                    .value=${parameter('q')}
-                    @change=${(event: Event) => updateQuery({ ...clearPage, q: valueOf(event) })}
-                    @input=${(event: Event) => valueOf(event) || updateQuery({ ...clearPage, q: null })}
-                />
+                ${searchBox('q', 'Search keys, values and headers')} ${searchBox('where', 'Field filter', 'Field filter, such as country=DE')}
                 ${choice('Partition', 'partition', this.partitionOptions(), clearPage)}
                 ${choice('Show', 'from', starts, { ...clearPage, at: null })} ${startBox()}
                 ${hasInternalFormat(this.topic) ? toggle('Raw bytes', 'raw') : nothing}
@@ -99,7 +91,7 @@ export class RecordBrowser extends Page {
                 </div>
             </div>
             ${dataWarnings(this.#records)} ${value?.isMerged === false ? notice('quiet', partlyOrdered) : nothing} ${this.#actions.receipt()}
-            ${this.#records.show('record', this.table(searched), parameter('q') ? searched : plural(value?.items.length ?? 0, 'record'))}
+            ${this.#records.show('record', this.table(searched), isFiltered() ? searched : plural(value?.items.length ?? 0, 'record'))}
         `;
     }
 
@@ -129,7 +121,7 @@ export class RecordBrowser extends Page {
 
     private nothingFound(searched: string) {
         if (this.#records.value?.nextPageToken) return empty('No matches yet', `${searched}. Select Next to continue.`);
-        if (parameter('q')) return empty('No record matches', `${searched}.`);
+        if (isFiltered()) return empty('No record matches', `${searched}.`);
         if (this.awaitsTransaction)
             return empty('No records here yet', 'Records after the last stable offset appear when the open transaction ends.');
         if (parameter('at') || parameter('partition') || parameter('page'))
@@ -142,12 +134,32 @@ function seek(): Query {
     const from = parameter('from');
     return {
         search: parameter('q'),
+        where: parameter('where'),
         partition: parameter('partition') || (from === 'offset' ? 0 : null),
         order: from ? 'oldest' : 'newest',
         offset: from === 'offset' ? parameter('at') : null,
         time: from === 'time' ? parameter('at') : null,
         valueBytes: previewBytes,
     };
+}
+
+function isFiltered(): boolean {
+    return ['q', 'where'].some(parameter);
+}
+
+/** A scan is expensive, so it starts only at Enter, or when the box is cleared. */
+function searchBox(name: string, label: string, placeholder = label) {
+    return html`
+        <input
+            type="search"
+            aria-label=${label}
+            placeholder=${placeholder}
+            spellcheck="false"
+            .value=${parameter(name)}
+            @change=${(event: Event) => updateQuery({ ...clearPage, [name]: valueOf(event) })}
+            @input=${(event: Event) => valueOf(event) || updateQuery({ ...clearPage, [name]: null })}
+        />
+    `;
 }
 
 function isOpen(record: LogRecord): boolean {

@@ -23,8 +23,8 @@ export class Payload extends View {
         if (!this.bytes?.size) return html`<header><strong>${this.name}</strong>${payloadPreview(this.bytes)}</header>`;
         const { base64, size, isTruncated, decoded } = this.bytes;
         const data = fromBase64(base64);
-        const text = decoded?.json ?? asText(data);
         const format = this.chosen ?? (decoded?.json ? 'json' : detect(data, isTruncated));
+        const text = decoded?.json ?? (this.chosen === 'text' ? undefined : this.bytes.text) ?? asText(data);
         const shown = format === 'hex' ? hexDump(data) : format === 'json' ? json(text) : visible(text);
         const offered = (['json', 'text', 'hex'] as const).filter((one) => one !== 'json' || isJson(text));
         const copied = format === 'hex' ? hex(data) : text;
@@ -55,7 +55,7 @@ export function payloadPreview(part: Bytes | null, charactersMax = 300) {
     if (part.decoded && part.isTruncated) return tag(`${part.decoded.schemaType} schema ${part.decoded.schemaId}, ${bytes(part.size)}`);
     const data = part.decoded?.json ? new TextEncoder().encode(part.decoded.json) : fromBase64(part.base64);
     const isBinary = detect(data, part.isTruncated) === 'hex';
-    const text = isBinary ? hex(data.subarray(0, charactersMax)) : asText(data);
+    const text = isBinary ? hex(data.subarray(0, charactersMax)) : (part.decoded?.json ?? part.text ?? asText(data));
     const rest = part.isTruncated || text.length > charactersMax ? '…' : '';
     return html`<code class="clip ${isBinary ? 'second' : ''}">${visible(text.slice(0, charactersMax)) + rest}</code>`;
 }

@@ -22,23 +22,31 @@ export class ProduceDialog extends FormDialog {
         return `Produce a record to ${this.topic}`;
     }
 
+    protected override get isReady(): boolean {
+        return !this.isChecked('tombstone') || this.fieldValue('key') !== '';
+    }
+
     protected override fields() {
+        const isTombstone = this.isChecked('tombstone');
         return html`
             ${field(
                 'Value',
-                html`<textarea name="value" class="mono" rows="6"></textarea>`,
+                html`<textarea name="value" class="mono" rows="6" ?disabled=${isTombstone}></textarea>`,
                 'Consumers read this record like any other. This cannot be undone.',
             )}
+            <label class="beside"><input type="checkbox" name="tombstone" />Send a tombstone: a key without a value</label>
             <div class="fields">
                 ${field('Key', html`<input name="key" placeholder="None" />`)}
                 ${field(
                     'Partition',
                     html`<input name="partition" type="number" min="0" max=${this.partitions - 1} placeholder="Key hash, or random" />`,
+                    'The hash is that of Java clients. librdkafka has another default.',
                 )}
             </div>
+            <label class="beside"><input type="checkbox" name="useTopicSubjects" checked />Encode JSON with the topic's schemas, if it has any</label>
             <div class="fields">
-                ${field('Encode with subject', html`<input name="valueSubject" placeholder="None" />`, 'The value must then be JSON.')}
-                ${field('Subject for the key', html`<input name="keySubject" placeholder="None" />`)}
+                ${field('Another subject for the value', html`<input name="valueSubject" placeholder="None" />`)}
+                ${field('Another subject for the key', html`<input name="keySubject" placeholder="None" />`)}
             </div>
             ${field(
                 'Headers',
@@ -53,7 +61,8 @@ export class ProduceDialog extends FormDialog {
         this.produced = await post(`topics/${encodeURIComponent(this.topic)}/records`, {
             partition: partition ? Number(partition) : undefined,
             key: key ? { text: key } : undefined,
-            value: { text: this.fieldValue('value') },
+            value: this.isChecked('tombstone') ? null : { text: this.fieldValue('value') },
+            useTopicSubjects: this.isChecked('useTopicSubjects'),
             keySubject: this.fieldValue('keySubject') || undefined,
             valueSubject: this.fieldValue('valueSubject') || undefined,
             headers: this.pairs('headers').map(([name, text]) => ({ key: name, value: { text } })),

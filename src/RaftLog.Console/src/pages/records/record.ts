@@ -2,11 +2,13 @@ import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
 import { Poll } from '../../api/poll';
 import type { LogRecord, Produced, Records } from '../../api/shapes';
+import { Actions } from '../../parts/actions';
 import { notice } from '../../parts/blocks';
 import { View } from '../../parts/view';
 import { href, parameter, queryString } from '../../shell/route';
 import { count, timestamp } from '../../text/format';
 import { payloadPreview } from './payload';
+import { resendDialog, tombstoneDialog } from './resend';
 
 /** The limit per key, value and header. More would take a browser seconds to render. */
 const shownBytesMax = 1024 * 1024;
@@ -41,6 +43,7 @@ export class RecordView extends View {
     @property({ attribute: false }) record!: LogRecord;
 
     readonly #whole = new Poll<Records>(this, () => this.pathOfWhole(), { repeats: () => false });
+    readonly #actions = new Actions(this);
 
     protected override render() {
         // If compaction has removed the record, the response holds the next record instead.
@@ -48,10 +51,14 @@ export class RecordView extends View {
         const record = loaded?.items.find((one) => idOf(one) === idOf(this.record)) ?? this.record;
 
         return html`
-            <p class="quiet">
-                Partition ${record.partition} · offset ${record.offset} · ${timestamp(record.timestamp)} ·
-                <a href=${recordHref(this.topic, record)}>Link to this record</a>
-            </p>
+            <div class="toolbar">
+                <p class="quiet">
+                    Partition ${record.partition} · offset ${record.offset} · ${timestamp(record.timestamp)} ·
+                    <a href=${recordHref(this.topic, record)}>Link to this record</a>
+                </p>
+                <div class="actions">${this.buttons(record)}</div>
+            </div>
+            ${this.#actions.receipt()}
             ${this.#whole.problem ? notice('warn', this.#whole.problem.message) : nothing}
             <div class="payloads">
                 <rl-payload name="Value" .bytes=${record.value}></rl-payload>
@@ -61,6 +68,18 @@ export class RecordView extends View {
                 </div>
             </div>
         `;
+    }
+
+    /** Only bytes that were loaded completely can be sent. */
+    private buttons(record: LogRecord) {
+        if (hasInternalFormat(this.topic)) return nothing;
+        const isWhole = !isTruncated(record) && record.headers.length === record.headerCount;
+        return [
+            isWhole ? this.#actions.button('Send again', () => resendDialog(this.topic, record)) : nothing,
+            record.key?.isTruncated === false
+                ? this.#actions.button('Send a tombstone', () => tombstoneDialog(this.topic, record))
+                : nothing,
+        ];
     }
 
     private pathOfWhole(): string | undefined {

@@ -1,10 +1,12 @@
 import { html } from 'lit';
 import { customElement } from 'lit/decorators.js';
+import { Actions } from '../../parts/actions';
 import { filterBox, link, noneVisible, tag } from '../../parts/blocks';
 import { Listing } from '../../parts/listing';
 import { heading, Page } from '../../parts/page';
 import { dataWarnings } from '../../parts/response';
 import type { Table } from '../../parts/table';
+import { RegisterSchemaDialog } from './register';
 import type { Subject } from './subject';
 
 const subjects: Table<Subject> = {
@@ -33,10 +35,12 @@ export class SubjectsPage extends Page {
         () => ({}),
         { intervalMs: () => 10_000 },
     );
+    readonly #actions = new Actions(this, this.#subjects);
 
     protected override render() {
         return [
-            heading('Schemas'),
+            heading('Schemas', { actions: this.#actions.createButton('Register a schema', () => new RegisterSchemaDialog()) }),
+            this.#actions.receipt(),
             html`<div class="toolbar">${filterBox('Search subjects')}</div>`,
             dataWarnings(this.#subjects),
             this.#subjects.show('subject', subjects),

@@ -1,6 +1,7 @@
 import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
 import { Poll } from '../../api/poll';
+import { Actions } from '../../parts/actions';
 import { card, choice, figures, link, tag } from '../../parts/blocks';
 import '../../parts/copy';
 import { heading, Page } from '../../parts/page';
@@ -8,6 +9,7 @@ import { renderResponse } from '../../parts/response';
 import { parameter } from '../../shell/route';
 import { indented, isJson, visible } from '../../text/decode';
 import { diffLines } from '../../text/diff';
+import { RegisterSchemaDialog } from './register';
 
 export interface Subject {
     name: string;
@@ -30,6 +32,7 @@ export class SubjectPage extends Page {
     readonly #subject = new Poll<Subject>(this, () => this.path);
     readonly #shown = new Poll<Schema>(this, () => this.pathOf(this.shownVersion), { repeats: () => false });
     readonly #base = new Poll<Schema>(this, () => this.pathOf(this.baseVersion), { repeats: () => false });
+    readonly #actions = new Actions(this, this.#subject);
 
     private get path(): string {
         return `subjects/${encodeURIComponent(this.name)}`;
@@ -50,8 +53,12 @@ export class SubjectPage extends Page {
 
     protected override render() {
         const subject = this.#subject.value;
+        const shown = this.#shown.value;
+        const draft = subject && shown && { ...shown, subject: this.name, schemaType: subject.schemaType, schema: textOf(shown) };
+        const actions = draft && this.#actions.createButton('Register a version', () => new RegisterSchemaDialog(draft));
         return [
-            heading(this.name, { up: 'Schemas', beside: subject && tag(subject.schemaType) }),
+            heading(this.name, { up: 'Schemas', beside: subject && tag(subject.schemaType), actions }),
+            this.#actions.receipt(),
             renderResponse(this.#subject, (value) => this.content(value)),
         ];
     }
@@ -92,12 +99,16 @@ function schemaCard(shown: Schema, base: Schema) {
     ];
 }
 
-/** Includes the references, because two versions may differ only in those. */
-function linesOf({ schema, references }: Schema): string[] {
-    const text = isJson(schema)
+function textOf({ schema }: Schema): string {
+    return isJson(schema)
         ? indented(schema)
               .map((token) => token.text)
               .join('')
         : schema.trimEnd();
-    return [...(references ?? []).map(({ name, subject, version }) => `// ${name}: ${subject}, version ${version}`), ...text.split('\n')];
+}
+
+/** Includes the references, because two versions may differ only in those. */
+function linesOf(shown: Schema): string[] {
+    const references = (shown.references ?? []).map(({ name, subject, version }) => `// ${name}: ${subject}, version ${version}`);
+    return [...references, ...textOf(shown).split('\n')];
 }

@@ -18,7 +18,7 @@ export class CreateTopicDialog extends FormDialog {
             </div>
             ${field(
                 'Configs',
-                html`<textarea name="configs" class="mono" rows="3" placeholder="retention.ms=86400000"></textarea>`,
+                html`<textarea name="configs" class="mono" rows="3" placeholder="retention.ms=7d"></textarea>`,
                 'One name=value pair per line.',
             )}
         `;
