@@ -23,6 +23,12 @@ public sealed record CoordinatorSettings
     /// <summary><c>offsets.retention.check.interval.ms</c></summary>
     public long RetentionCheckMs { get; init; } = 600_000;
 
+    /// <summary>
+    /// True if the coordinator's log was restored or elected. The member of an unknown share group then gets
+    /// UNKNOWN_MEMBER_ID and rejoins, because Kafka's GROUP_ID_NOT_FOUND is fatal to Java clients.
+    /// </summary>
+    public bool MayHaveLostGroups { get; init; }
+
     /// <summary>The time for which a deleted topic can be restored; 0 if the cluster has no backup.</summary>
     public long DeletedTopicRetentionMs { get; init; }
 

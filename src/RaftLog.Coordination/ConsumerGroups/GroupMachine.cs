@@ -81,7 +81,7 @@ public sealed class GroupMachine
         get => _context.Topics;
         set
         {
-            _context.Branches.IsDue |= value.HasBranchedSince(_context.Topics);
+            _context.Branches.TopicsChanging(value);
             _context.Topics = value;
         }
     }
@@ -171,6 +171,12 @@ public sealed class GroupMachine
         _context.Fence.Replay(offset);
         EnsureGroupExists(offset.GroupId);
     }
+
+    /// <summary>Notes that the records which were replayed so far precede the log's unclean election.</summary>
+    public void MarkElected() => _context.Offsets.MarkElected();
+
+    /// <summary>Makes the next due move remove the members of all consumer groups.</summary>
+    public void MarkMembersStale() => _context.Branches.CoordinatorElected();
 
     /// <summary>Replays the marker that ends a producer's transaction.</summary>
     public void ReplayTransactionEnd(long producerId, bool isCommitted)
@@ -331,7 +337,9 @@ public sealed class GroupMachine
         return decision;
     }
 
-    /// <summary>True if a mirror or a branch has chosen the offset, and no consumer has advanced it since.</summary>
+    /// <summary>
+    /// True if a mirror, a branch or an election has chosen the offset, and no consumer has advanced it since.
+    /// </summary>
     public bool HasRecoveredOffset(string groupId, TopicPartition partition) =>
         _offsets.IsRecovered(groupId, partition.Topic, partition.Partition);
 
@@ -496,7 +504,7 @@ public sealed class GroupMachine
         if (HasDueMoves)
         {
             var time = now;
-            _context.Branches.DecideMoves(group => RemoveMembers(group, time));
+            _context.Branches.DecideMoves(group => RemoveMembers(group, time), now.UnixMs);
         }
         else if (_toExpire.TryDequeue(out var groupId))
         {

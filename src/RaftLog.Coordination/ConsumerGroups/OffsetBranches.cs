@@ -14,7 +14,12 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// </remarks>
 internal sealed class OffsetBranches(GroupContext context)
 {
+    /// <summary>The position of an offset that only records the branch on which members began to read.</summary>
+    private const long NoPosition = -1;
+
+    private readonly List<(TopicImage Earlier, int Partition)> _branched = [];
     private bool _awaitsTransaction;
+    private bool _hasStaleMembers;
 
     /// <summary>True if <see cref="DecideMoves"/> may have work.</summary>
     internal bool IsDue { get; set; }
@@ -38,8 +43,14 @@ internal sealed class OffsetBranches(GroupContext context)
         var (groupId, name, partition) = key;
         if (context.Topics.TryGet(name, out var topic) && (!topic.Branches.IsEmpty || HasLaterBranch()))
         {
-            if (context.Offsets.AllOf(key).FirstOrDefault(each => IsElsewhere(each, topic, partition)) is { } stored)
+            if (
+                context.Offsets.AllOf(key).FirstOrDefault(each => IsBinding(each, groupId, topic, partition)) is
+                { } stored
+            )
+            {
                 offset = offset.On(stored.TopicId, stored.Branch);
+                IsDue |= stored.Position == NoPosition;
+            }
             else if (offset.TopicId == topic.Id && topic.Branches.TryGetValue(partition, out var branch))
                 offset = offset.On(topic.Id, branch.Id);
 
@@ -55,21 +66,82 @@ internal sealed class OffsetBranches(GroupContext context)
 
     internal void TransactionEnded() => IsDue |= _awaitsTransaction;
 
+    /// <summary>Call before the context gets the view.</summary>
+    internal void TopicsChanging(TopicView next)
+    {
+        if (!next.HasBranchedSince(context.Topics))
+            return;
+        IsDue = true;
+        _branched.AddRange(next.ListBranchedSince(context.Topics));
+    }
+
+    /// <summary>
+    /// The members in an elected log may have been replaced since. Their ids would fence the running static members,
+    /// and delay the next rebalance.
+    /// </summary>
+    internal void CoordinatorElected() => (IsDue, _hasStaleMembers) = (true, true);
+
     /// <summary>Moves all offsets to their partitions' current branches.</summary>
     /// <param name="removeMembers">Makes a group's consumers give up their positions, and fetch their offsets.</param>
-    internal void DecideMoves(Action<Group> removeMembers)
+    internal void DecideMoves(Action<Group> removeMembers, long nowMs)
     {
         (IsDue, _awaitsTransaction) = (false, false);
-        foreach (var groupId in context.Offsets.Groups.ToList())
+        foreach (var groupId in context.Offsets.Groups.Union(context.Groups.Keys).ToList())
         {
-            var records = ListMoves(groupId).ToList();
+            var records = ListMoves(groupId, nowMs).ToList();
+            if (context.TryFind(groupId, out var group))
+            {
+                var removes = _hasStaleMembers || records.Exists(each => group.IsSubscribedTo(each.Topic));
+                records.AddRange([.. ListUncommitted(group, records, removes, nowMs)]);
 
-            // The members' records come first, because a large decision can span batches.
-            if (context.TryFind(groupId, out var group) && records.Exists(each => group.IsSubscribedTo(each.Topic)))
-                removeMembers(group);
+                // The members' records come first, because a large decision can span batches.
+                if (removes)
+                    removeMembers(group);
+            }
+
             records.ForEach(context.Decision.Append);
         }
+
+        _branched.Clear();
+        _hasStaleMembers = false;
     }
+
+    /// <summary>
+    /// Gives a group an offset without a position in each branched partition that its members may be reading. Removed
+    /// members meet its fence. Otherwise it names the earlier branch, so that their first commit is moved. Removing
+    /// them sooner would make them follow <c>auto.offset.reset</c>.
+    /// </summary>
+    private IEnumerable<OffsetRecord> ListUncommitted(
+        Group group,
+        List<OffsetRecord> moves,
+        bool removesMembers,
+        long nowMs
+    )
+    {
+        if (group is { MembersCount: 0 } or { Type: GroupType.Share })
+            yield break;
+        foreach (var (earlier, partition) in _branched.DistinctBy(static each => (each.Earlier.Name, each.Partition)))
+        {
+            if (
+                !group.IsSubscribedTo(earlier.Name)
+                || !context.Topics.TryGet(earlier.Name, out var topic)
+                || context
+                    .Offsets.AllOf(new(group.Id, topic.Name, partition))
+                    .Any(own => Belongs(own, topic, partition))
+                || moves.Exists(move => (move.Topic, move.Partition) == (topic.Name, partition))
+            )
+                continue;
+            var on = removesMembers ? topic : earlier;
+            var offset = new CommittedOffset(NoPosition, LeaderEpoch: -1, "", nowMs) { IsFenced = removesMembers };
+            yield return new(group.Id, topic.Name, partition, offset.On(on.Id, on.BranchOf(partition).Id));
+        }
+    }
+
+    private bool HasMembers(string groupId) => context.TryFind(groupId, out var group) && group.MembersCount > 0;
+
+    /// <summary>True if a new commit belongs to this offset's branch. An admin tool's first commit does not.</summary>
+    private bool IsBinding(CommittedOffset stored, string groupId, TopicImage topic, int partition) =>
+        IsElsewhere(stored, topic, partition) && (stored.Position != NoPosition || HasMembers(groupId));
 
     private static bool IsElsewhere(CommittedOffset committed, TopicImage topic, int partition) =>
         Belongs(committed, topic, partition)
@@ -100,7 +172,7 @@ internal sealed class OffsetBranches(GroupContext context)
         IsElsewhere(committed, topic, partition)
         && (context.ConfirmedTopics is not null || topic.BranchOf(partition).Knows(committed.Branch));
 
-    private IEnumerable<OffsetRecord> ListMoves(string groupId)
+    private IEnumerable<OffsetRecord> ListMoves(string groupId, long nowMs)
     {
         HashSet<Guid> successors = [];
         foreach (var key in context.Offsets.KeysOf(groupId))
@@ -121,13 +193,20 @@ internal sealed class OffsetBranches(GroupContext context)
                 continue;
             }
 
+            if (stored.Position == NoPosition && HasMembers(groupId))
+                continue;
             var moved = Moved(stored, topic, key.Partition);
+
+            // A backup can be older than the offsets' retention.
+            var renewed = moved with { CommittedAtMs = Math.Max(moved.CommittedAtMs, nowMs) };
             if (moved.Position != stored.Position)
                 context.Observer.OffsetMoved(groupId, new(key.Topic, key.Partition), stored.Position, moved.Position);
-            yield return new(groupId, key.Topic, key.Partition, context.Fence.Apply(groupId, stored, moved));
+            yield return new(groupId, key.Topic, key.Partition, context.Fence.Apply(groupId, stored, renewed));
             if (stored.TopicId == topic.Id || !successors.Add(topic.Id))
                 continue;
-            foreach (var added in ListNewPartitions(groupId, topic, stored))
+            foreach (
+                var added in ListNewPartitions(groupId, topic, stored with { CommittedAtMs = renewed.CommittedAtMs })
+            )
                 yield return added;
         }
     }

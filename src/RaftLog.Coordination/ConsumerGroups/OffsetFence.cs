@@ -24,10 +24,10 @@ internal sealed class OffsetFence(GroupContext context)
     /// </summary>
     internal CommittedOffset Apply(string groupId, CommittedOffset stored, CommittedOffset moved)
     {
-        if (_groups.ContainsKey(groupId))
-            _groups[groupId] = new();
-        var hadMembers = context.TryFind(groupId, out var group) && group.ProtocolType.Length > 0;
-        return moved with { IsFenced = stored.IsFenced || hadMembers || moved.Position < stored.Position };
+        var isFenced = stored.IsFenced || HadMembers(groupId) || moved.Position < stored.Position;
+        if (isFenced || _groups.ContainsKey(groupId))
+            _groups[groupId] = new() { HasAllReaders = true };
+        return moved with { IsFenced = isFenced };
     }
 
     internal void Replay(OffsetRecord record)
@@ -100,6 +100,9 @@ internal sealed class OffsetFence(GroupContext context)
     }
 
     /// <summary>True if a client that commits without a generation has seen the group since the branch.</summary>
+    /// <remarks>
+    /// A consumer with assigned partitions fetches its offsets once, perhaps from an earlier coordinator.
+    /// </remarks>
     private bool KnowsBranch(
         in GroupCaller caller,
         FencedGroup group,
@@ -108,6 +111,7 @@ internal sealed class OffsetFence(GroupContext context)
         bool isTransactional
     ) =>
         group.Readers.Contains((caller.ClientHost, isTransactional ? null : caller.ClientId))
+        || (!group.HasAllReaders && !HadMembers(key.GroupId))
         || leaderEpoch >= ElectedEpochOf(key)
         || context.Find<Group>(key.GroupId) is { MembersCount: > 0, IsRebalancing: false };
 
@@ -116,6 +120,8 @@ internal sealed class OffsetFence(GroupContext context)
         context.Observer.CommitFenced(key.GroupId, new(key.Topic, key.Partition), caller.ClientId);
         return (error, true);
     }
+
+    private bool HadMembers(string groupId) => context.TryFind(groupId, out var group) && group.ProtocolType.Length > 0;
 
     private CommittedOffset? FindFenced(OffsetKey key) =>
         context.Offsets.Find(key.GroupId, key.Topic, key.Partition) is { IsFenced: true } stored
@@ -132,6 +138,9 @@ internal sealed class OffsetFence(GroupContext context)
     /// <summary>The state of a group's fence since its offsets were last moved.</summary>
     private sealed class FencedGroup
     {
+        /// <summary>False if the offsets were moved in an earlier term.</summary>
+        internal bool HasAllReaders { get; init; }
+
         /// <summary>A null client id stands for a consumer's transactional producer.</summary>
         internal HashSet<(string Host, string? ClientId)> Readers { get; } = [];
 

@@ -45,6 +45,15 @@ public sealed class TopicView
             !topic.Branches.IsEmpty && !(earlier.TryGet(topic.Id, out var before) && before.Branches == topic.Branches)
         );
 
+    /// <summary>Lists the partitions that have another branch now, each with its topic in the earlier view.</summary>
+    internal IEnumerable<(TopicImage Earlier, int Partition)> ListBranchedSince(TopicView earlier) =>
+        from topic in _image.TopicsByName.Values
+        where !topic.Branches.IsEmpty
+        let before = earlier._image.TopicsByName.GetValueOrDefault(topic.Name)
+        from branch in topic.Branches
+        where branch.Key < before?.Partitions.Length && before.BranchOf(branch.Key).Id != branch.Value.Id
+        select (before, branch.Key);
+
     internal bool TryGet(string name, [NotNullWhen(true)] out TopicImage? topic) => _image.TryGetTopic(name, out topic);
 
     internal bool TryGet(Guid id, [NotNullWhen(true)] out TopicImage? topic) => _image.TryGetTopic(id, out topic);

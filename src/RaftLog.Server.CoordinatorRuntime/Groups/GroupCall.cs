@@ -10,6 +10,9 @@ internal abstract class GroupCall : ShardCall
     /// <summary>The offsets that the request commits; null for other requests.</summary>
     internal virtual OffsetCommitRequest? Offsets => null;
 
+    /// <summary>True if the response depends on the members of a consumer group.</summary>
+    internal virtual bool NamesMember => false;
+
     /// <summary>Passes the request to the state machine. Runs in the shard's drain loop.</summary>
     internal abstract GroupDecision Decide(GroupMachine machine, in DecisionTime now);
 

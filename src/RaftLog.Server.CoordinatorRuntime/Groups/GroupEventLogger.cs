@@ -81,7 +81,8 @@ internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) :
             GroupRebalanceReason.RejoinTimedOut => "a member did not rejoin in time",
             GroupRebalanceReason.Downgraded =>
                 "the last member that used the consumer protocol (KIP-848) left, and the group was downgraded to the classic protocol",
-            GroupRebalanceReason.PartitionBranched => "a subscribed partition was restored or elected uncleanly",
+            GroupRebalanceReason.PartitionBranched =>
+                "a subscribed partition or the coordinator was restored or elected uncleanly",
             _ => reason.ToString(),
         };
 

@@ -23,6 +23,9 @@ internal sealed class HostedGroups(
     private readonly GroupMachine _machine = new(services.Random.NewGuid, observer);
     private bool _isConfirming;
 
+    /// <summary>True if the log was elected uncleanly, and no coordinator has written to it since.</summary>
+    private bool _wasElected;
+
     /// <summary>The entry point for transactional offset commits and markers.</summary>
     internal OffsetTransactions Transactions => field ??= new OffsetTransactions(shard, this);
 
@@ -45,6 +48,12 @@ internal sealed class HostedGroups(
             _machine.ReplayInTransaction(read, producerId);
         else
             _machine.Replay(read, record.TimestampMs);
+        _wasElected =
+            services.Cluster.Image.TryGetPartition(shard.Partition.Id, out var state)
+            && state.Survivor is { } survivor
+            && shard.Partition.EpochAt(record.Offset) < survivor.Epoch;
+        if (_wasElected)
+            _machine.MarkElected();
         return true;
     }
 
@@ -64,6 +73,7 @@ internal sealed class HostedGroups(
             ? settings with
             {
                 RecordBytesMax = configs.TopicSettings(image, topic).Get(TopicConfigs.MaxMessageBytes),
+                MayHaveLostGroups = topic.Branches.ContainsKey(shard.Partition.Id.Partition),
             }
             : settings;
         _machine.SettingsOf = groupId => configs.GroupSettings(image, groupId);
@@ -92,7 +102,7 @@ internal sealed class HostedGroups(
 
     internal void Serve(GroupCall call, in DecisionTime now)
     {
-        MoveOffsets(now);
+        MoveOffsets(now, call.NamesMember);
         if (call.Offsets is null || !Fenced.TryHold(call, call.Offsets))
             Apply(call.Decide(_machine, now), now);
     }
@@ -100,7 +110,7 @@ internal sealed class HostedGroups(
     /// <summary>Starts the verification of a transaction's offset commit.</summary>
     internal void Admit(TransactionalCommit commit, in DecisionTime now)
     {
-        MoveOffsets(now);
+        MoveOffsets(now, namesMember: true);
         if (!Fenced.TryHold(commit, commit.Offsets))
             Transactions.Commit(commit);
     }
@@ -109,7 +119,7 @@ internal sealed class HostedGroups(
     internal void Serve(TransactionalCommit commit)
     {
         var now = services.Now;
-        MoveOffsets(now);
+        MoveOffsets(now, namesMember: true);
         Apply(commit.Decide(_machine, now), now, commit);
     }
 
@@ -127,8 +137,15 @@ internal sealed class HostedGroups(
             _ = ConfirmWithControllerAsync();
     }
 
-    private void MoveOffsets(in DecisionTime now)
+    /// <summary>An elected log may reject appends, so only a member's request removes its stale members.</summary>
+    private void MoveOffsets(in DecisionTime now, bool namesMember)
     {
+        if (_wasElected && namesMember)
+        {
+            _wasElected = false;
+            _machine.MarkMembersStale();
+        }
+
         if (_machine.HasDueMoves)
             Apply(_machine.DecideNextTimer(now), now);
     }

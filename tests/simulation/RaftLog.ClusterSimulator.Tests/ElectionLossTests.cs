@@ -8,6 +8,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Configuration;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.ClusterSimulator.Tests;
@@ -25,8 +26,10 @@ public sealed class ElectionLossTests
 
     private readonly MemoryObjectStore _store = new();
     private bool _hasBucket;
+    private int _seeds = 3;
+    private Action<BrokerOptions>? _alter;
 
-    private ScenarioCluster Cluster => field ??= new(seeds: 3);
+    private ScenarioCluster Cluster => field ??= new(_seeds);
 
     private AdminApiClient Api => field ??= new(Cluster.NewClient("operator"));
 
@@ -215,6 +218,9 @@ public sealed class ElectionLossTests
             await ElectAsync(offsets);
 
             Assert.Equal(end, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
+            await Cluster.Operator.CommitAsync("later", Output, 0);
+            Assert.Equal(0, (await Cluster.Operator.FetchOffsetAsync("later", Output)).CommittedOffset);
         });
 
     [Fact]
@@ -282,6 +288,189 @@ public sealed class ElectionLossTests
             await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
             var end = await Cluster.ProduceAsync(Output.Topic, "new") + 1;
             Assert.Equal(ErrorCode.None, (await Cluster.Operator.CommitAsync("g", Output, end)).Error());
+        });
+
+    [Fact]
+    public Task The_first_commit_of_a_member_that_has_read_lost_records_is_moved() =>
+        SimulateAsync(async () =>
+        {
+            await StartAsync(Doomed, Safe, isV2: true);
+            var member = new ClassicMember(Cluster.NewClient("member"), "g", Output.Topic);
+            await Cluster.Operator.CommitAsync("other", Output, 0);
+            await Cluster.MoveAsync(new(TopicNames.ConsumerOffsets, 0), Safe);
+            await member.JoinAsync();
+            var assignment = member.KeepAssignmentAsync();
+            var shared = await Cluster.ProduceAsync(Output.Topic, "shared") + 1;
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(1));
+            await Cluster.StopAsync(3);
+            var lost = await Cluster.ProduceAsync(Output.Topic, "lost") + 1;
+            await Cluster.LoseAsync(4, 5);
+            await StartBrokerAsync(3);
+            await ElectAsync(Output);
+            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
+            await Cluster.ProduceAsync(Output.Topic, "new");
+            Assert.False(assignment.IsCompleted);
+            Assert.Equal(-1, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+
+            var commit = new OffsetCommitRequest
+            {
+                GroupId = "g",
+                MemberId = member.Id,
+                GenerationIdOrMemberEpoch = member.Generation,
+                Topics = [new() { Name = Output.Topic, Partitions = [new() { CommittedOffset = lost }] }],
+            };
+            await member.Client.CallAsync<OffsetCommitResponse>(member.Coordinator, commit, 9);
+
+            Assert.Equal(shared, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+            await assignment.WithTimeoutAsync();
+        });
+
+    [Fact]
+    public Task An_elected_coordinator_lets_the_members_that_it_has_missed_rejoin() =>
+        SimulateAsync(async () =>
+        {
+            var offsets = new TopicPartition(TopicNames.ConsumerOffsets, 0);
+            await StartAsync([1, 2], Safe, isV2: true);
+            await Cluster.Operator.CommitAsync("g", Output, 0);
+            await Cluster.MoveAsync(offsets, Doomed);
+            var (first, second) = (NewMember(), NewMember());
+            await first.JoinAsync();
+            await Cluster.StopAsync(3);
+            await second.JoinAsync();
+            await Cluster.LoseAsync(4, 5);
+            await StartBrokerAsync(3);
+            await ElectAsync(offsets);
+            Assert.Equal(0, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
+
+            await second.KeepAssignmentAsync();
+
+            // The member was told to rejoin. FENCED_INSTANCE_ID would have left its id.
+            Assert.True(second.HasNoIdentity);
+            var worker = new ShareGroupHeartbeatRequest
+            {
+                GroupId = "lost",
+                MemberId = "m",
+                MemberEpoch = 1,
+            };
+            var response = await second.Client.CallAsync<ShareGroupHeartbeatResponse>(second.Coordinator, worker, 1);
+            Assert.Equal(ErrorCode.UnknownMemberId, response.ErrorCode);
+
+            ClassicMember NewMember() => new(Cluster.NewClient("member"), "g", Output.Topic) { InstanceId = "pod-0" };
+        });
+
+    [Fact]
+    public Task A_deposed_leaders_longer_log_does_not_hide_the_loss_of_backed_up_records() =>
+        SimulateAsync(async () =>
+        {
+            (_hasBucket, _alter) = (true, static options => options.Tiering.DeleteDelay = TimeSpan.FromSeconds(10));
+            await StartAsync(Doomed, Safe, isV2: true);
+            await Cluster.EverywhereAsync(Output.Topic, static each =>
+                each is { Leader.Value: 3, State.InSync.Length: 3 }
+            );
+            await Cluster.ProduceAsync(Output.Topic, "shared");
+            Cluster.CutOff(3, [4, 5], TimeSpan.FromSeconds(5));
+            using var deposed = Cluster[3].Connect();
+            _ = deposed.ProduceAsync(Output.Topic, BatchOf("uncommitted", "uncommitted"));
+            await CurrentWorld.DelayAsync(TimeSpan.FromMilliseconds(100));
+            Cluster.Kill(3);
+            await Cluster.ProduceAsync(Output.Topic, "backed up");
+            var backup = await BackUpAsync();
+            var beforeMs = Clock.GetUtcNow().ToUnixTimeMilliseconds();
+            await Cluster.LoseAsync(4, 5);
+            await StartBrokerAsync(3);
+
+            var stopped = await ElectAsync(Output, ErrorCode.PolicyViolation);
+            await ElectAsync(Output, alter: static request => request.IsForced = true);
+            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
+            await Cluster.ProduceAsync(Output.Topic, "new");
+            await BackUpAsync();
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(90));
+
+            Assert.Contains("offsets 1 to 1, which the backup has", stopped.ErrorMessage, StringComparison.Ordinal);
+            await RestoreAsync(backup, new(Output.Topic, Before: beforeMs, Replace: true));
+            Assert.Equal(["shared", "backed up"], await ReadAsync());
+        });
+
+    [Fact]
+    public Task A_standalone_broker_names_the_transactions_that_a_replacement_drops() =>
+        SimulateAsync(async () =>
+        {
+            await StartStandaloneAsync();
+            await Cluster.ProduceAsync(Output.Topic);
+            var backup = await BackUpAsync();
+            var beforeMs = Clock.GetUtcNow().ToUnixTimeMilliseconds();
+            var producer = NewProducer(isV2: true);
+            await producer.InitAsync();
+            await RunAsync(producer, "dropped", commits: true);
+
+            var receipt = await RestoreAsync(backup, new(Output.Topic, Before: beforeMs, Replace: true));
+
+            Assert.Contains("billing", string.Concat(receipt.Warnings ?? []), StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public Task A_restore_restarts_the_retention_of_offsets() =>
+        SimulateAsync(async () =>
+        {
+            _alter = static options =>
+            {
+                options.Groups["offsets.retention.minutes"] = "1";
+                options.Groups["offsets.retention.check.interval.ms"] = "1000";
+            };
+            await StartStandaloneAsync();
+            await Cluster.Operator.CommitAsync("g", Output, await Cluster.ProduceAsync(Output.Topic));
+            var backup = await BackUpAsync();
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(45));
+
+            await RestoreAsync(backup, new(Output.Topic, Replace: true));
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(45));
+
+            Assert.Equal(0, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+        });
+
+    [Fact]
+    public Task A_consumer_with_assigned_partitions_can_commit_after_its_coordinator_has_restarted() =>
+        SimulateAsync(async () =>
+        {
+            await StartStandaloneAsync();
+            await Cluster.ProduceAsync(Output.Topic);
+            var (backup, beforeMs) = (await BackUpAsync(), Clock.GetUtcNow().ToUnixTimeMilliseconds());
+            await Cluster.Operator.CommitAsync("g", Output, await Cluster.ProduceAsync(Output.Topic, "lost") + 1);
+            await RestoreAsync(backup, new(Output.Topic, Before: beforeMs, Replace: true));
+            Assert.Equal(1, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+            await Cluster.StopAsync(1);
+            await StartBrokerAsync(1);
+
+            var end = await Cluster.ProduceAsync(Output.Topic, "new") + 1;
+
+            Assert.Equal(
+                ErrorCode.OffsetOutOfRange,
+                (await Cluster.Operator.CommitAsync("g", Output, end + 1)).Error()
+            );
+            Assert.Equal(ErrorCode.None, (await Cluster.Operator.CommitAsync("g", Output, end)).Error());
+        });
+
+    [Fact]
+    public Task A_replacement_needs_acceptance_if_uploads_were_paused_after_the_restore_point() =>
+        SimulateAsync(async () =>
+        {
+            await StartStandaloneAsync();
+            await Cluster.ProduceAsync(Output.Topic);
+            var (backup, beforeMs) = (await BackUpAsync(), Clock.GetUtcNow().ToUnixTimeMilliseconds());
+            await Cluster.Operator.SetConfigAsync(
+                ConfigResourceType.Topic,
+                Output.Topic,
+                "remote.log.copy.disable",
+                "true"
+            );
+            await Cluster.ProduceAsync(Output.Topic, "only copy");
+
+            Assert.Null(
+                await Api.RestoreAsync(backup, new TopicRestoreRequest(Output.Topic, Before: beforeMs, Replace: true))
+            );
+
+            Assert.Contains("disable uploads", Api.LastError, StringComparison.Ordinal);
         });
 
     [Fact]
@@ -456,6 +645,13 @@ public sealed class ElectionLossTests
         return producer;
     }
 
+    private async Task StartStandaloneAsync()
+    {
+        (_hasBucket, _seeds) = (true, 0);
+        await StartBrokerAsync(1);
+        await Cluster.Operator.CreateTopicAsync(Output.Topic, partitions: 1, replicas: 1);
+    }
+
     private Task<ScenarioBroker> StartBrokerAsync(int id)
     {
         Cluster.MachineOf(id).OwnStore = _store;
@@ -466,6 +662,7 @@ public sealed class ElectionLossTests
             options.TopicDefaults["min.insync.replicas"] = "2";
             options.SchemaRegistry.Port = 8081;
             options.Tiering.Url = _hasBucket ? "file:///store" : null;
+            _alter?.Invoke(options);
         });
     }
 

@@ -102,7 +102,11 @@ internal sealed class ShareMemberRules(GroupContext context)
     private GroupRequestError? CheckMember(ShareGroup group, ShareGroupHeartbeatRequest request)
     {
         var epoch = request.MemberEpoch;
-        if (context.TryFind(group.Id, out var existing) ? existing != group : epoch != JoinEpoch)
+        if (
+            context.TryFind(group.Id, out var existing)
+                ? existing != group
+                : epoch != JoinEpoch && !context.Settings.MayHaveLostGroups
+        )
             return new(ErrorCode.GroupIdNotFound, ShareGroups.NotFoundMessage(context, group.Id));
         if (!group.Members.ContainsKey(request.MemberId))
         {

@@ -80,12 +80,7 @@ internal static class GroupApis
             Concurrent(
                 ApiKey.OffsetFetch,
                 new OffsetFetchForwarder(
-                    new OffsetFetchHandler(
-                        authorizer,
-                        cluster,
-                        groups,
-                        new(cluster, groups, services.LeaderOffsets, services.Time)
-                    ),
+                    new OffsetFetchHandler(authorizer, cluster, groups, new(services.LeaderOffsets, services.Time)),
                     cluster,
                     services.Leadership,
                     groups,

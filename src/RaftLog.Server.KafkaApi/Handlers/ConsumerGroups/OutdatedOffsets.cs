@@ -3,7 +3,6 @@ using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
-using RaftLog.Server.CoordinatorRuntime.Groups;
 
 namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
@@ -11,12 +10,7 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 /// Gives a consumer at least the log start offset, if a recovery has chosen its offset (ADR 0044). Such an offset can
 /// be older than the retention, and <c>auto.offset.reset</c> would then skip the group's backlog.
 /// </summary>
-internal sealed class OutdatedOffsets(
-    IClusterMetadata cluster,
-    GroupCoordinator groups,
-    LeaderOffsetFetcher leaders,
-    TimeProvider time
-)
+internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, TimeProvider time)
 {
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(2);
 
@@ -24,18 +18,14 @@ internal sealed class OutdatedOffsets(
     /// Returns the partitions whose offsets may be outdated. A request of all topics has none, because it lists the
     /// stored offsets for an admin tool. Runs in the coordinator's loop.
     /// </summary>
-    internal HashSet<TopicPartition>? Find(GroupMachine machine, OffsetFetchRequest.Group request)
+    internal static HashSet<TopicPartition>? Find(GroupMachine machine, OffsetFetchRequest.Group request)
     {
         HashSet<TopicPartition>? found = null;
-        var wasElected =
-            groups.TryLocate(request.GroupId, out var coordinator)
-            && cluster.Image.TryGetPartition(coordinator, out var state)
-            && state.Survivor is not null;
         foreach (var topic in request.Topics ?? [])
         {
             foreach (var index in topic.PartitionIndexes)
             {
-                if (wasElected || machine.HasRecoveredOffset(request.GroupId, new(topic.Name, index)))
+                if (machine.HasRecoveredOffset(request.GroupId, new(topic.Name, index)))
                     (found ??= []).Add(new(topic.Name, index));
             }
         }

@@ -9,6 +9,9 @@ internal sealed class ClassicMember(KafkaClient client, string group, string top
 
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(2);
 
+    /// <summary>The <c>group.instance.id</c> of a static member.</summary>
+    internal string? InstanceId { get; init; }
+
     internal override async Task<IReadOnlyList<int>> JoinAsync()
     {
         while (true)
@@ -44,6 +47,7 @@ internal sealed class ClassicMember(KafkaClient client, string group, string top
             GroupId = Group,
             GenerationId = Generation,
             MemberId = Id,
+            GroupInstanceId = InstanceId,
         };
         do await Client.Time.DelayAsync(HeartbeatInterval);
         while (Accept((await Client.CallAsync<HeartbeatResponse>(Coordinator, request, 4)).ErrorCode));
@@ -63,6 +67,7 @@ internal sealed class ClassicMember(KafkaClient client, string group, string top
         {
             GroupId = Group,
             MemberId = Id,
+            GroupInstanceId = InstanceId,
             SessionTimeoutMs = SessionTimeoutMs,
             RebalanceTimeoutMs = 2 * SessionTimeoutMs,
             ProtocolType = ProtocolType,
