@@ -24,11 +24,13 @@ public static class GroupConfigs
     /// <summary><c>errors.deadletterqueue.copy.record.enable</c></summary>
     public const string DeadLetterCopyEnable = "errors.deadletterqueue.copy.record.enable";
 
+    /// <summary>Decides whether a share group gets the records of aborted transactions.</summary>
+    public const string ShareIsolationLevel = "share.isolation.level";
+
     internal const string ConsumerHeartbeatIntervalMs = "consumer.heartbeat.interval.ms";
     internal const string ConsumerSessionTimeoutMs = "consumer.session.timeout.ms";
     internal const string ShareHeartbeatIntervalMs = "share.heartbeat.interval.ms";
     internal const string ShareSessionTimeoutMs = "share.session.timeout.ms";
-    internal const string ShareIsolationLevel = "share.isolation.level";
     internal const string ShareRecordLocksMax = "share.partition.max.record.locks";
     internal const string ShareRenewEnable = "share.renew.acknowledge.enable";
 

@@ -279,6 +279,7 @@ internal sealed class QueueCreate : Verb
         {
             SetDefault(GroupConfigs.DeadLetterTopic, $"dlq.{run.Get(_group)}");
             SetDefault(GroupConfigs.DeadLetterCopyEnable, "true");
+            SetDefault(GroupConfigs.ShareIsolationLevel, "read_committed");
         }
 
         // Without this, the group would skip the backlog of a topic that is created again or added while it runs.

@@ -14,6 +14,12 @@ internal sealed class DeadLetter
     /// <summary>See <c>DeadLetterHeaders</c> in RaftLog.Client.Hosting.</summary>
     private const string HostedPrefix = "raftlog-dlq-";
 
+    /// <summary>
+    /// An inbox identifies a record by the first of these headers that it has, and otherwise by its position.
+    /// </summary>
+    private const string OutboxIdHeader = "raftlog-outbox-id",
+        OriginHeader = "raftlog-origin";
+
     private readonly string _prefix;
 
     private DeadLetter(RawRecord record, string prefix)
@@ -77,6 +83,19 @@ internal sealed class DeadLetter
                 || !removed.Add(header.Key)
             );
         return Record with { Headers = [.. kept.Reverse()] };
+    }
+
+    /// <summary>Adds the original's position, by which the inboxes of other groups recognize the repeat.</summary>
+    internal RawRecord WithOrigin(RawRecord record)
+    {
+        var timestampMs =
+            DateTimeOffset.TryParse(Text("timestamp"), CultureInfo.InvariantCulture, out var time) && IsHosted
+                ? time.ToUnixTimeMilliseconds()
+                : Number("timestamp");
+        if (timestampMs is null || record.Headers.Any(static h => h.Key is OutboxIdHeader or OriginHeader))
+            return record;
+        var origin = FormattableString.Invariant($"{Source?.Partition}@{SourceOffset}@{timestampMs}");
+        return record with { Headers = [.. record.Headers, new(OriginHeader, Encoding.UTF8.GetBytes(origin))] };
     }
 
     /// <summary>

@@ -74,7 +74,8 @@ internal sealed class LetterSources(
                         $"The outcome of the record's transaction is unknown. {absence} --unknown-outcome sends the copy anyway.",
                     _ => null,
                 };
-                return new(letter, letter.HasCopy ? letter.Copy() : original, problem)
+                var record = letter.HasCopy ? letter.Copy() : original;
+                return new(letter, problem is null ? letter.WithOrigin(record) : record, problem)
                 {
                     IsOfEarlierTopic = isOfEarlierTopic,
                 };

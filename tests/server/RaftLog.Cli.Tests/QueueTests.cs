@@ -28,7 +28,16 @@ public class QueueTests(LiveCluster live)
         );
         await using var consumer = ConsumerOf(scene);
         var record = (await consumer.ReadAsync(Ct).FirstAsync(Ct)).Record;
-        Assert.Equal((1, "k4", "order 4", 0), (record.Partition, record.Key, record.Value, record.Headers.Count));
+        Assert.Equal((1, "k4", "order 4"), (record.Partition, record.Key, record.Value));
+        await using var reader = live.Client.CreateReader<string, string>(scene.Orders);
+        var original = await reader
+            .ReadAsync(Position.Earliest, ct: Ct)
+            .FirstAsync(static each => each.Key == "k4", Ct);
+        Assert.Equal("raftlog-origin", Assert.Single(record.Headers).Key);
+        Assert.Equal(
+            $"1@{original.Offset}@{original.Timestamp.ToUnixTimeMilliseconds()}",
+            record.Headers.GetText("raftlog-origin")
+        );
     }
 
     [Theory]
@@ -287,6 +296,7 @@ public class QueueTests(LiveCluster live)
         await scene.SettleAsync();
         var configs = await live.Client.Admin.DescribeGroupConfigAsync(scene.Own("mailers"), Ct);
         Assert.Equal(expected, configs["share.auto.offset.reset"].Value);
+        Assert.Equal("read_committed", configs["share.isolation.level"].Value);
         if (warning is null)
             Assert.Empty(outcome.Error);
         else
