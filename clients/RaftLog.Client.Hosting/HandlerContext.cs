@@ -1,3 +1,5 @@
+using RaftLog.Client.Hosting.Handlers;
+
 namespace RaftLog.Client.Hosting;
 
 /// <summary>One attempt of a handler, as an <see cref="IHandlerMiddleware"/> sees it.</summary>
@@ -24,6 +26,12 @@ public sealed class HandlerContext<TKey, TValue>
 
     /// <summary>The delivery of a queue handler; null for other handlers.</summary>
     internal ShareDelivery<TKey, TValue>? Delivery { get; init; }
+
+    /// <summary>The progress of the group member; null for a queue handler, and without an inbox.</summary>
+    internal IProgressStore? Progress { get; init; }
+
+    /// <summary>True if the attempt has failed only because of a concurrent transaction.</summary>
+    internal bool HasConflict { get; set; }
 
     /// <summary>The part of a batch that the handler gets; null for all records.</summary>
     internal IReadOnlyList<ConsumedRecord<TKey, TValue>>? Selection { get; set; }

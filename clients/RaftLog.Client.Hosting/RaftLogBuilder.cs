@@ -278,7 +278,8 @@ public sealed class RaftLogBuilder
                     Name.Length == 0 ? "raftlog" : $"raftlog-{Name}",
                     provider => new ClusterHealthCheck(
                         Get<RaftLogClient>(provider),
-                        provider.GetKeyedServices<HandlerStatus>(HandlersKey)
+                        provider.GetKeyedServices<HandlerStatus>(HandlersKey),
+                        needsBrokers: provider.GetKeyedService<WorksWithoutBrokers>(HandlersKey) is null
                     ),
                     failureStatus: null,
                     tags
@@ -300,6 +301,15 @@ public sealed class RaftLogBuilder
     {
         Services.TryAddScoped<TMiddleware>();
         Services.AddKeyedSingleton(HandlersKey, new MiddlewareRegistration(typeof(TMiddleware), handler, inbox));
+        return this;
+    }
+
+    /// <summary>
+    /// Declares that the application accepts work during an outage, which then only degrades its health.
+    /// </summary>
+    internal RaftLogBuilder WorkWithoutBrokers()
+    {
+        Services.AddKeyedSingleton(HandlersKey, new WorksWithoutBrokers());
         return this;
     }
 
@@ -427,15 +437,17 @@ public sealed class RaftLogBuilder
         }
 
         middleware.RemoveAll(m => m.Handler is not null && m.Handler != handler);
+        var inboxes = InboxOf(handler, isExactlyOnce, middleware).ToList();
         return new HandlerPipeline(
             provider.GetRequiredService<IServiceScopeFactory>(),
             handler,
             group,
-            [
-                .. middleware.Where(static m => m.Inbox is null).Select(static m => m.Middleware),
-                .. InboxOf(handler, isExactlyOnce, middleware),
-            ]
-        );
+            [.. middleware.Where(static m => m.Inbox is null).Select(static m => m.Middleware), .. inboxes]
+        )
+        {
+            Time = Get<RaftLogClient>(provider).Options.TimeProvider,
+            CreateProgressStore = inboxes is [var inbox] ? provider.GetKeyedService<ProgressStoreFactory>(inbox) : null,
+        };
     }
 
     /// <summary>
@@ -478,6 +490,8 @@ public sealed class RaftLogBuilder
             );
         }
     }
+
+    private sealed record WorksWithoutBrokers;
 
     private sealed record HandlerRegistration(Type Handler);
 

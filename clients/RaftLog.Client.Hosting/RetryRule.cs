@@ -19,6 +19,9 @@ public sealed record RetryRule
     private static readonly RetryRule Malformed = Default with { AttemptsMax = 1 };
     private static readonly RetryRule Transient = Of<Exception>(null, FinalAction.KeepRetrying, attemptsMax: 1);
 
+    /// <summary>A handler should continue soon after an outage, however long that was.</summary>
+    private static readonly TimeSpan TransientBackoffMax = TimeSpan.FromSeconds(5);
+
     private readonly Type _exceptionType;
     private readonly Func<Exception, bool>? _predicate;
 
@@ -140,10 +143,12 @@ public sealed record RetryRule
     }
 
     internal (TimeSpan First, TimeSpan Max) BackoffWith(TimeSpan handlerFirst, TimeSpan handlerMax) =>
-        (
-            RetryBackoff ?? handlerFirst,
-            RetryBackoffMax ?? (RetryBackoff > handlerMax ? RetryBackoff.Value : handlerMax)
-        );
+        ReferenceEquals(this, Transient) && handlerFirst < TransientBackoffMax && TransientBackoffMax < handlerMax
+            ? (handlerFirst, TransientBackoffMax)
+            : (
+                RetryBackoff ?? handlerFirst,
+                RetryBackoffMax ?? (RetryBackoff > handlerMax ? RetryBackoff.Value : handlerMax)
+            );
 
     private static RetryRule Of<TException>(Func<TException, bool>? predicate, FinalAction action, int? attemptsMax)
         where TException : Exception =>

@@ -19,6 +19,7 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
     private readonly RecordWorker<TKey, TValue> _worker;
     private readonly BatchWorker<TKey, TValue>? _batchWorker;
     private readonly OutputCommitter? _committer;
+    private readonly ProgressGuard? _guard;
     private readonly CancellationTokenSource _left;
     private Task? _committing;
 
@@ -32,6 +33,8 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
         (_client, _handler) = (client, handler);
         _left = CancellationTokenSource.CreateLinkedTokenSource(shutdownTimeout);
         _consumer = client.CreateConsumer(ConsumerOptionsOf(stage.Source, shutdownTimeout));
+        if (handler.Pipeline.CreateProgressStore?.Invoke(Options.GroupId) is { } store)
+            _guard = new(store, _consumer.Flow, handler.Status.Handler, handler.Log);
         var time = client.Options.TimeProvider;
         if (stage.Source is not null)
             _consumer.DueTimes = new(_consumer.Flow, timestamp => stage.DelayOf(timestamp, time.GetUtcNow()));
@@ -54,6 +57,7 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
                 handler.Status
             ),
             Committer = _committer,
+            Progress = _guard?.Store,
             FailedRecords = failedRecords,
             Time = time,
             ShutdownTimeout = shutdownTimeout,
@@ -69,14 +73,7 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
         _committing ??= _committer?.RunAsync(_left.Token);
         try
         {
-            var running = _batchWorker?.RunAsync(stopping)
-                ?? _consumer.RunHandlerAsync(
-                    _worker.HandleAsync,
-                    Options.Processing,
-                    stopping,
-                    _worker.ShutdownTimeout
-                );
-            await running.ConfigureAwait(false);
+            await (_guard?.RunAsync(RunWorkerAsync, stopping) ?? RunWorkerAsync(stopping)).ConfigureAwait(false);
         }
         catch (RaftLogException e) when (_worker.Stage.Source is { } retry)
         {
@@ -119,6 +116,10 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
         _left.Dispose();
     }
 
+    private Task RunWorkerAsync(CancellationToken stopping) =>
+        _batchWorker?.RunAsync(stopping)
+        ?? _consumer.RunHandlerAsync(_worker.HandleAsync, Options.Processing, stopping, _worker.ShutdownTimeout);
+
     private ConsumerOptions<byte[], byte[]> ConsumerOptionsOf(RetryTopic? retry, CancellationToken shutdownTimeout)
     {
         var source = retry is null
@@ -141,12 +142,16 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
                 _handler.Transactions is not null ? AckMode.Manual
                 : _handler.Batching is not null ? AckMode.Explicit
                 : AckMode.OnNext,
-            OnPartitionsAssigned = (change, ct) => CallBackAsync(change, source.OnPartitionsAssigned, ct),
+            OnPartitionsAssigned = (change, ct) =>
+                _guard?.AssignAsync(change, () => CallBackAsync(change, source.OnPartitionsAssigned, ct), ct)
+                ?? CallBackAsync(change, source.OnPartitionsAssigned, ct),
             OnPartitionsRevoked = async (change, ct) =>
             {
                 if (_committer is not null)
                     await _committer.DrainAsync(change, shutdownTimeout).ConfigureAwait(false);
                 await ReleaseAsync(change, source.OnPartitionsRevoked, ct).ConfigureAwait(false);
+                if (_guard is not null)
+                    await _guard.TryWriteAsync().ConfigureAwait(false);
             },
             OnPartitionsLost = (change, ct) => ReleaseAsync(change, source.OnPartitionsLost, ct),
             ProcessingTimeMax = Options.HandoverTimeMax,
@@ -155,6 +160,7 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
                 group with
                 {
                     IsHosted = true,
+                    CommitTag = _handler.Pipeline.CreateProgressStore is null ? null : ProgressGuard.CommitTag,
                     OnFailure = e => _handler.Status.SetConsumeFailure(e.Message, WatchRecovery()),
                     OnPartialFailure = e =>
                         _handler.Status.SetPartialFailure(

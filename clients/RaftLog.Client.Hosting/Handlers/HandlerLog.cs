@@ -158,4 +158,29 @@ internal static partial class HandlerLog
 
     [LoggerMessage(216, LogLevel.Debug, "{Handler}: setup check failed. {Reason}")]
     internal static partial void SetupNotChecked(ILogger logger, string handler, string reason);
+
+    [LoggerMessage(
+        EventId = 217,
+        Message = "{Handler}: {Partition} goes back from offset {Position} to {Offset}, because the inbox's database may lack the effects in between"
+    )]
+    internal static partial void GoesBack(
+        ILogger logger,
+        LogLevel level,
+        string handler,
+        TopicPartition partition,
+        long position,
+        long offset
+    );
+
+    [LoggerMessage(
+        218,
+        LogLevel.Warning,
+        "{Handler}: the inbox's database has no progress for {Partition}, as after it was emptied. The handler continues at offset {Position}. To handle earlier records again, seek the group"
+    )]
+    internal static partial void ProgressMissing(
+        ILogger logger,
+        string handler,
+        TopicPartition partition,
+        long position
+    );
 }

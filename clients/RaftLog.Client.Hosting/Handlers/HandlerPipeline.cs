@@ -11,6 +11,19 @@ namespace RaftLog.Client.Hosting.Handlers;
 /// <param name="middleware">Services that implement <see cref="IHandlerMiddleware"/>, the outermost first.</param>
 internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler, string group, Type[] middleware)
 {
+    /// <summary>
+    /// A conflict that repeats this often is the record's fault, such as a version that is out of date.
+    /// </summary>
+    private const int ConflictsMax = 30;
+
+    private static readonly TimeSpan ConflictBackoff = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan ConflictBackoffMax = TimeSpan.FromMilliseconds(200);
+
+    internal required TimeProvider Time { get; init; }
+
+    /// <summary>Null for a handler without an inbox.</summary>
+    internal required ProgressStoreFactory? CreateProgressStore { get; init; }
+
     /// <summary>Awaited after a failed attempt, before the failure is counted.</summary>
     internal Func<Task> OnFailure { get; set; } = static () => Task.CompletedTask;
 
@@ -52,25 +65,47 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
         IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
         IReadOnlyList<ConsumedRecord<byte[], byte[]>> rawRecords,
         int attempt,
+        IProgressStore? progress,
         CancellationToken ct
     )
     {
-        try
+        Backoff? backoff = null;
+        for (var conflicts = 0; ; conflicts++)
         {
-            var scope = scopes.CreateAsyncScope();
-            await using (scope.ConfigureAwait(false))
+            var context =
+                middleware.Length == 0
+                    ? null
+                    : new HandlerContext<TKey, TValue>
+                    {
+                        Records = records,
+                        HandlerType = handler,
+                        GroupId = group,
+                        Attempt = attempt,
+                        RawRecords = rawRecords,
+                        Delivery = input as ShareDelivery<TKey, TValue>,
+                        Progress = progress,
+                    };
+            try
             {
-                var running =
-                    middleware.Length == 0
+                var scope = scopes.CreateAsyncScope();
+                await using (scope.ConfigureAwait(false))
+                {
+                    var running = context is null
                         ? call(scope.ServiceProvider, input, ct)
-                        : RunMiddlewareAsync(scope.ServiceProvider, call, input, records, rawRecords, attempt, ct);
-                return await running.ConfigureAwait(false);
+                        : RunMiddlewareAsync(scope.ServiceProvider, call, input, context, ct);
+                    return await running.ConfigureAwait(false);
+                }
             }
-        }
-        catch
-        {
-            await OnFailure().ConfigureAwait(false);
-            throw;
+            catch (Exception) when (context is { HasConflict: true } && conflicts < ConflictsMax)
+            {
+                await Task.Delay((backoff ??= new(ConflictBackoff, ConflictBackoffMax)).Next(), Time, ct)
+                    .ConfigureAwait(false);
+            }
+            catch
+            {
+                await OnFailure().ConfigureAwait(false);
+                throw;
+            }
         }
     }
 
@@ -78,21 +113,10 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
         IServiceProvider scope,
         HandlerCall<TInput> call,
         TInput input,
-        IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
-        IReadOnlyList<ConsumedRecord<byte[], byte[]>> rawRecords,
-        int attempt,
+        HandlerContext<TKey, TValue> context,
         CancellationToken ct
     )
     {
-        var context = new HandlerContext<TKey, TValue>
-        {
-            Records = records,
-            HandlerType = handler,
-            GroupId = group,
-            Attempt = attempt,
-            RawRecords = rawRecords,
-            Delivery = input as ShareDelivery<TKey, TValue>,
-        };
         return await InvokeAsync(0, ct).ConfigureAwait(false);
 
         async Task<IReadOnlyList<OutputRecord>> InvokeAsync(int index, CancellationToken given)

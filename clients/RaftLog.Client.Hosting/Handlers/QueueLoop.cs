@@ -28,6 +28,10 @@ internal sealed class QueueLoop<TKey, TValue>(
             Monitors =
             [
                 new(client, status, log, ct => new SetupChecks(client).FindDiscardingQueueAsync(options.GroupId, ct)),
+                new(client, status, log, ct => new SetupChecks(client).FindUncommittedReadsAsync(options.GroupId, ct))
+                {
+                    IsAdvisory = true,
+                },
             ],
         };
 
@@ -66,6 +70,14 @@ internal sealed class QueueLoop<TKey, TValue>(
 
     private async ValueTask HandleAsync(ShareDelivery<TKey, TValue> delivery, CancellationToken ct) =>
         await pipeline
-            .RunAsync(call, delivery, [delivery.Record], [delivery.RawRecord], delivery.DeliveryCount, ct)
+            .RunAsync(
+                call,
+                delivery,
+                [delivery.Record],
+                [delivery.RawRecord],
+                delivery.DeliveryCount,
+                progress: null,
+                ct
+            )
             .ConfigureAwait(false);
 }

@@ -23,6 +23,9 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
     /// <summary>Commits the output and dead letters of an exactly-once handler; null for other handlers.</summary>
     internal required OutputCommitter? Committer { get; init; }
 
+    /// <summary>Null for a handler without an inbox.</summary>
+    internal required IProgressStore? Progress { get; init; }
+
     internal required FailedRecords FailedRecords { get; init; }
 
     internal required TimeProvider Time { get; init; }
@@ -104,7 +107,7 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
         async ValueTask CallAsync(ConsumedRecord<TKey, TValue> typed, CancellationToken ct)
         {
             var output = await handler
-                .Pipeline.RunAsync(handler.Call, typed, [typed], [original], attempt, ct)
+                .Pipeline.RunAsync(handler.Call, typed, [typed], [original], attempt, Progress, ct)
                 .ConfigureAwait(false);
             Committer?.Put(record, output);
         }

@@ -3,7 +3,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace RaftLog.Client.Hosting.Health;
 
 /// <summary>Checks that a broker responds and that no handler is stuck.</summary>
-internal sealed class ClusterHealthCheck(RaftLogClient client, IEnumerable<HandlerStatus> handlers) : IHealthCheck
+internal sealed class ClusterHealthCheck(RaftLogClient client, IEnumerable<HandlerStatus> handlers, bool needsBrokers)
+    : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context,
@@ -16,7 +17,10 @@ internal sealed class ClusterHealthCheck(RaftLogClient client, IEnumerable<Handl
         }
         catch (RaftLogException e)
         {
-            return new HealthCheckResult(context.Registration.FailureStatus, e.Message);
+            return new HealthCheckResult(
+                needsBrokers ? context.Registration.FailureStatus : HealthStatus.Degraded,
+                e.Message
+            );
         }
 
         string[] failures = [.. handlers.Select(static h => h.Describe()).OfType<string>()];

@@ -10,6 +10,7 @@ internal sealed class SetupChecks(RaftLogClient client)
 {
     private const string Retention = "retention.ms";
     private const string QueueDeadLetters = "errors.deadletterqueue.topic.name";
+    private const string QueueIsolation = "share.isolation.level";
     private const string QueueDeliveries = "share.delivery.count.limit";
 
     /// <summary>A retention that is set on the topic itself is a deliberate choice.</summary>
@@ -56,6 +57,15 @@ internal sealed class SetupChecks(RaftLogClient client)
             ? $"queue {groupId} has no dead-letter topic, so it discards records that keep failing, even in a brief outage. Run raftlog queue create, or set {QueueDeliveries} on the group to accept that"
             : null;
     }
+
+    /// <summary>A level that is set on the group is a deliberate choice.</summary>
+    internal async Task<string?> FindUncommittedReadsAsync(string groupId, CancellationToken ct) =>
+        (await client.Admin.DescribeGroupConfigAsync(groupId, ct).ConfigureAwait(false)).GetValueOrDefault(
+            QueueIsolation
+        )
+            is { Value: "read_uncommitted", IsOverridden: false }
+            ? $"queue {groupId} also gets the records of aborted transactions, such as an outbox's. Set {QueueIsolation} on the group: read_committed skips them"
+            : null;
 
     /// <summary>
     /// Finds a topic that no member of the group reads, and whose next record is one of the group's retries.

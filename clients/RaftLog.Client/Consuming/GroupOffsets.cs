@@ -84,7 +84,8 @@ internal sealed class GroupOffsets(
             var owned = new OwnedPartition(partition, TopicIdOf(partition), offset, offset)
             {
                 StartAt = starts.Of(partition.Name),
-                Metadata = starts.MetadataOf(partition.Topic),
+                Metadata = $"{starts.MetadataOf(partition.Topic)} {settings.CommitTag}".Trim(),
+                StoredMetadata = stored?.Metadata,
             };
             if (stored is { Offset: > 0 })
                 owned.Epochs.AddCommitted(stored.LeaderEpoch, offset);

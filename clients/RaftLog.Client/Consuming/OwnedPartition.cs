@@ -45,6 +45,9 @@ internal sealed class OwnedPartition
     /// <summary>The text that is committed with each offset.</summary>
     internal required string Metadata { get; init; }
 
+    /// <summary>The metadata of the offset that the group had at the assignment.</summary>
+    internal string? StoredMetadata { get; init; }
+
     internal LeaderEpochs Epochs { get; } = new();
 
     /// <summary>

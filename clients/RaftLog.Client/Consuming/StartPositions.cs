@@ -56,7 +56,12 @@ internal sealed class StartPositions(Position startAt)
 
     private static int? CountIn(string? metadata) =>
         metadata?.StartsWith(Prefix, StringComparison.Ordinal) == true
-        && int.TryParse(metadata.AsSpan(Prefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var count)
+        && int.TryParse(
+            metadata[Prefix.Length..].Split(' ')[0],
+            NumberStyles.None,
+            CultureInfo.InvariantCulture,
+            out var count
+        )
             ? count
             : null;
 }
