@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Reflection;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
@@ -23,6 +24,9 @@ internal sealed class Database(IServiceProvider root, string name, Func<IService
     /// <summary>Runs work with a new context, without the retries of its execution strategy.</summary>
     internal async Task UseAsync(Func<DbContext, Task> work)
     {
+        // An unsampled parent keeps each poll from becoming a trace of its own.
+        using var parent = Activity.Current is null ? new Activity(name) : null;
+        parent?.Start();
         var scope = root.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
@@ -32,13 +36,12 @@ internal sealed class Database(IServiceProvider root, string name, Func<IService
         }
     }
 
-    /// <summary>Returns the connection string that a new context gets.</summary>
-    internal async Task<string?> ReadConnectionStringAsync()
+    /// <inheritdoc cref="UseAsync(Func{DbContext, Task})"/>
+    internal async Task<T> UseAsync<T>(Func<DbContext, Task<T>> work)
     {
-        string? found = null;
-        await UseAsync(context => Task.FromResult(found = context.Database.GetConnectionString()))
-            .ConfigureAwait(false);
-        return found;
+        List<T> result = [];
+        await UseAsync(async context => result.Add(await work(context).ConfigureAwait(false))).ConfigureAwait(false);
+        return result[0];
     }
 
     /// <summary>The application's own options would log every poll, and an outage twice.</summary>

@@ -25,6 +25,20 @@ internal static partial class DatabaseLog
     )]
     internal static partial void RecordRejected(ILogger logger, Guid id, string context, string topic, string reason);
 
+    [LoggerMessage(
+        404,
+        LogLevel.Warning,
+        "A {Context} has ended with {Count} unsaved records, the first for topic {Topic}. They are not published. Call SaveChanges after AddRecordAsync, or DiscardRecords if that is intended"
+    )]
+    internal static partial void RecordsNotSaved(ILogger logger, string context, int count, string topic);
+
+    [LoggerMessage(
+        405,
+        LogLevel.Warning,
+        "Outbox relay of {Context} waits for every open transaction that has a record. Set READ_COMMITTED_SNAPSHOT ON for the database"
+    )]
+    internal static partial void ReadsLock(ILogger logger, string context);
+
     [LoggerMessage(410, LogLevel.Warning, "Inbox cleanup of {Context} failed; retrying in {Pause}")]
     internal static partial void CleanupFailed(ILogger logger, Exception reason, string context, TimeSpan pause);
 }

@@ -25,9 +25,10 @@ internal sealed class DatabaseService<TInterceptor>(Database database, string ta
     internal required string ModelCall { get; init; }
 
     /// <summary>
-    /// Throws an <see cref="InvalidOperationException"/> if the context is registered in an unfit way.
+    /// Runs after the model is checked. Throws an <see cref="InvalidOperationException"/> if the context is registered
+    /// in an unfit way.
     /// </summary>
-    internal Func<Task> CheckServicesAsync { get; init; } = static () => Task.CompletedTask;
+    internal Func<Task> PrepareAsync { get; init; } = static () => Task.CompletedTask;
 
     /// <summary>Each runs until its token is cancelled, and does not throw.</summary>
     internal required IReadOnlyList<Func<CancellationToken, Task>> Loops { get; init; }
@@ -38,7 +39,7 @@ internal sealed class DatabaseService<TInterceptor>(Database database, string ta
         {
             checkOptions();
             await database.UseAsync(CheckModelAsync).ConfigureAwait(false);
-            await CheckServicesAsync().ConfigureAwait(false);
+            await PrepareAsync().ConfigureAwait(false);
         }
         catch (Exception e) when (e is ArgumentException or InvalidOperationException)
         {

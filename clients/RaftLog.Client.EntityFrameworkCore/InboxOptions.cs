@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Configuration;
+
 namespace RaftLog.Client.EntityFrameworkCore;
 
 /// <summary>The options of an inbox.</summary>
@@ -8,6 +10,9 @@ public sealed class InboxOptions
     /// Defaults to 14 days.
     /// </summary>
     public TimeSpan Retention { get; set; } = TimeSpan.FromDays(14);
+
+    /// <inheritdoc cref="OutboxOptions.ReadFrom"/>
+    public void ReadFrom(IConfigurationSection section) => new DatabaseOptionsReader(section).Read(this);
 
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal void Check() => ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(Retention, TimeSpan.Zero);

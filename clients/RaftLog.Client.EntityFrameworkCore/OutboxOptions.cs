@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Options;
 using RaftLog.Records;
 
 namespace RaftLog.Client.EntityFrameworkCore;
@@ -40,6 +42,26 @@ public sealed class OutboxOptions
 
     /// <summary>The compression codec for batches. Defaults to none.</summary>
     public CompressionCodec Compression { get; set; }
+
+    /// <summary>
+    /// True to publish to this instance's cluster even if the outbox has published to another, as after a failover or
+    /// in
+    /// tests. Defaults to false, so that an instance with a wrong address takes no records away.
+    /// </summary>
+    public bool AllowsClusterChange { get; set; }
+
+    /// <summary>
+    /// Called at the start of each <c>SaveChanges</c>, to add records for the domain events of the tracked entities. It
+    /// must take each event only once, because a failed save keeps its records. A synchronous save blocks on it.
+    /// </summary>
+    public Func<DbContext, CancellationToken, ValueTask>? OnSaving { get; set; }
+
+    /// <summary>Sets the options that a section names, and keeps the others.</summary>
+    /// <param name="section">Its keys are the properties, without callbacks.</param>
+    /// <exception cref="OptionsValidationException">The section is missing, or has invalid keys or values.</exception>
+    public void ReadFrom(IConfigurationSection section) => new DatabaseOptionsReader(section).Read(this);
+
+    internal string TransactionalIdOf(Guid outbox) => $"{TransactionalIdPrefix}{outbox:N}";
 
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal void Check()

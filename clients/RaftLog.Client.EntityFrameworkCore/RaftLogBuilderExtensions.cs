@@ -8,6 +8,7 @@ using RaftLog.Client.EntityFrameworkCore.Inbox;
 using RaftLog.Client.EntityFrameworkCore.Outbox;
 using RaftLog.Client.Hosting;
 using RaftLog.Client.Hosting.ExactlyOnce;
+using RaftLog.Client.Hosting.Handlers;
 
 namespace RaftLog.Client.EntityFrameworkCore;
 
@@ -40,45 +41,40 @@ public static class RaftLogBuilderExtensions
                 $"AddOutbox<{key.Name}> is called for two clusters. A context has one outbox."
             );
         Configure<TContext, OutboxOptions>(services, configure);
-        var writerKey = new OutboxCluster(key, builder.Name);
-        Interceptors.Add<TContext, OutboxWriter>(services, provider =>
-            provider.GetRequiredKeyedService<OutboxWriter>(writerKey)
+        var outboxKey = new OutboxCluster(key, builder.Name);
+        Interceptors.Add<TContext, OutboxInterceptor>(
+            services,
+            provider => provider.GetRequiredKeyedService<OutboxInterceptor>(outboxKey),
+            UnsavedRecordsMonitor.AddTo
         );
         if (cluster is not null)
             return builder;
-        services.AddKeyedSingleton(writerKey, (root, _) =>
-            new OutboxWriter(new OutputSerializer(root, builder.Name, isBlocking: false), TimeOf(builder, root))
+        services.AddKeyedSingleton(outboxKey, (root, _) =>
+            new OutboxInterceptor(
+                new(
+                    new OutputSerializer(root, builder.Name, isBlocking: false),
+                    Database.Of<TContext>(root),
+                    TimeOf(builder, root)
+                ),
+                OptionsOf<TContext, OutboxOptions>(root)
+            )
         );
         services.AddKeyedSingleton(key, (root, _) =>
             new OutboxMonitor(
                 Database.Of<TContext>(root),
-                OptionsOf<TContext, OutboxOptions>(root),
-                TimeOf(builder, root)
+                builder.Get<RaftLogClient>(root),
+                OptionsOf<TContext, OutboxOptions>(root)
             )
         );
-        services.AddSingleton<IHostedService>(root =>
-        {
-            var (database, options) = (Database.Of<TContext>(root), OptionsOf<TContext, OutboxOptions>(root));
-            var commits = root.GetRequiredKeyedService<OutboxWriter>(writerKey).Commits;
-            var relay = new Relay(database, builder.Get<RaftLogClient>(root), options, commits);
-            return new DatabaseService<OutboxWriter>(database, OutboxTable.Name, options.Check)
-            {
-                Registration = $"AddOutbox<{key.Name}>",
-                ModelCall = nameof(RaftLogModelBuilderExtensions.AddOutboxTables),
-                Loops =
-                [
-                    root.GetRequiredKeyedService<OutboxMonitor>(key).RunAsync,
-                    stopping => options.RunsRelay ? relay.RunAsync(stopping) : Task.CompletedTask,
-                ],
-            };
-        });
-        return builder;
+        services.AddSingleton<IHostedService>(root => CreateOutboxService<TContext>(builder, root, outboxKey));
+        AddScopedOutbox<TContext>(services);
+        return builder.WorkWithoutBrokers();
     }
 
     /// <summary>
-    /// Adds the health check <c>raftlog-outbox-CONTEXT</c>. It is degraded while a record is rejected, or has waited
-    /// for
-    /// <see cref="OutboxOptions.DegradedAfter"/>. It fails if the outbox cannot be read.
+    /// Adds the health check <c>raftlog-outbox-CONTEXT</c>, which needs no broker. It is degraded while a record is
+    /// rejected or has waited for <see cref="OutboxOptions.DegradedAfter"/>, or the outbox belongs to another cluster.
+    /// It fails if the outbox cannot be read.
     /// </summary>
     /// <param name="builder">The cluster.</param>
     /// <param name="tags">Tags for filtering health checks.</param>
@@ -87,15 +83,12 @@ public static class RaftLogBuilderExtensions
         where TContext : DbContext
     {
         ArgumentNullException.ThrowIfNull(builder);
-        var name = typeof(TContext).Name;
         builder
             .Services.AddHealthChecks()
             .Add(
                 new HealthCheckRegistration(
-                    $"raftlog-outbox-{name}",
-                    provider =>
-                        provider.GetKeyedService<OutboxMonitor>(typeof(TContext))
-                        ?? throw new InvalidOperationException($"The health check needs AddOutbox<{name}>."),
+                    $"raftlog-outbox-{typeof(TContext).Name}",
+                    OutboxMonitor.Of<TContext>,
                     failureStatus: null,
                     tags
                 )
@@ -128,6 +121,52 @@ public static class RaftLogBuilderExtensions
         where TContext : DbContext
         where THandler : class => AddInbox<TContext>(builder, typeof(THandler), configure);
 
+    private static DatabaseService<OutboxInterceptor> CreateOutboxService<TContext>(
+        RaftLogBuilder builder,
+        IServiceProvider root,
+        OutboxCluster key
+    )
+        where TContext : DbContext
+    {
+        var (database, options) = (Database.Of<TContext>(root), OptionsOf<TContext, OutboxOptions>(root));
+        var outbox = root.GetRequiredKeyedService<OutboxInterceptor>(key);
+        var relay = new Relay(database, builder.Get<RaftLogClient>(root), options, outbox.Commits);
+        return new(database, OutboxTable.Name, options.Check)
+        {
+            PrepareAsync = () =>
+                database.UseAsync(context =>
+                    Task.FromResult(outbox.Writer.Relayed = options.RunsRelay ? new(database, context) : null)
+                ),
+            Registration = $"AddOutbox<{database.Name}>",
+            ModelCall = nameof(RaftLogModelBuilderExtensions.AddOutboxTables),
+            Loops =
+            [
+                OutboxMonitor.Of<TContext>(root).RunAsync,
+                stopping => options.RunsRelay ? relay.RunAsync(stopping) : Task.CompletedTask,
+            ],
+        };
+    }
+
+    private static void AddScopedOutbox<TContext>(IServiceCollection services)
+        where TContext : DbContext
+    {
+        var key = typeof(TContext);
+        services.AddKeyedSingleton(key, (root, _) =>
+            new Lazy<Task>(() => ContextLifetime.CheckAsync<TContext>(services, root, nameof(IOutbox)))
+        );
+        services.AddKeyedScoped<IOutbox>(key, (scope, _) =>
+            new ScopedOutbox(scope.GetRequiredService<TContext>(), scope.GetRequiredKeyedService<Lazy<Task>>(key))
+        );
+        var count = new Lazy<int>(() => services.Count(static each => each.ServiceKey is OutboxCluster));
+        services.TryAddScoped(scope =>
+            count.Value == 1
+                ? scope.GetRequiredKeyedService<IOutbox>(key)
+                : throw new InvalidOperationException(
+                    $"Several contexts have an outbox. Choose one, as in [FromKeyedServices(typeof({key.Name}))] IOutbox."
+                )
+        );
+    }
+
     private static RaftLogBuilder AddInbox<TContext>(
         RaftLogBuilder builder,
         Type? handler,
@@ -146,7 +185,7 @@ public static class RaftLogBuilderExtensions
                 var (database, options) = (Database.Of<TContext>(root), OptionsOf<TContext, InboxOptions>(root));
                 return new DatabaseService<ReconnectGuard>(database, InboxTable.Name, options.Check)
                 {
-                    CheckServicesAsync = () => ContextLifetime.CheckAsync<TContext>(services, root),
+                    PrepareAsync = () => ContextLifetime.CheckAsync<TContext>(services, root, "the inbox"),
                     Registration = $"AddInbox<{name}>",
                     ModelCall = nameof(RaftLogModelBuilderExtensions.AddInboxTable),
                     Loops = [new InboxCleaner(database, options, TimeOf(builder, root)).RunAsync],
@@ -158,6 +197,14 @@ public static class RaftLogBuilderExtensions
             scope.GetRequiredService<TContext>(),
             TimeOf(builder, scope)
         ));
+        services.TryAddKeyedSingleton<ProgressStoreFactory>(typeof(InboxMiddleware<TContext>), (root, _) =>
+            group => new InboxProgress(
+                Database.Of<TContext>(root),
+                group,
+                OptionsOf<TContext, InboxOptions>(root),
+                TimeOf(builder, root)
+            )
+        );
         return builder.Register<InboxMiddleware<TContext>>(handler, inbox: name);
     }
 
@@ -171,6 +218,6 @@ public static class RaftLogBuilderExtensions
     private static TimeProvider TimeOf(RaftLogBuilder builder, IServiceProvider provider) =>
         provider.GetRequiredService<IOptionsMonitor<RaftLogClientOptions>>().Get(builder.Name).TimeProvider;
 
-    /// <summary>The key of a context's writer, which also names the cluster.</summary>
+    /// <summary>The key of a context's interceptor, which also names the cluster.</summary>
     private sealed record OutboxCluster(Type Context, string Name);
 }

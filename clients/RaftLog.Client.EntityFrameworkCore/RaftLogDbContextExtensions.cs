@@ -7,7 +7,7 @@ public static class RaftLogDbContextExtensions
 {
     /// <summary>
     /// Serializes a record, and tracks it like a new entity. <c>SaveChanges</c> stores it, and it is published if and
-    /// only if that transaction commits. The call does not wait for a broker or for the database.
+    /// only if that transaction commits. The call needs no broker, unless a serializer asks a schema registry.
     /// </summary>
     /// <param name="context">A context for which <c>AddOutbox</c> is registered.</param>
     /// <param name="topic">The topic.</param>
@@ -21,7 +21,9 @@ public static class RaftLogDbContextExtensions
     /// <exception cref="ArgumentException">
     /// The topic's name or the partition is invalid, a type has no serializer, or the partitioner is a custom one.
     /// </exception>
-    /// <exception cref="InvalidOperationException">The context has no outbox.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The context has no outbox, no relay reads its table, or it has records of a save that has failed twice.
+    /// </exception>
     public static Task<Guid> AddRecordAsync<TKey, TValue>(
         this DbContext context,
         string topic,
@@ -32,6 +34,24 @@ public static class RaftLogDbContextExtensions
     )
     {
         ArgumentNullException.ThrowIfNull(context);
-        return OutboxWriter.Of(context).AddAsync(context, topic, key, value, options, ct);
+        var outbox = OutboxInterceptor.Of(context);
+        return outbox.Writer.AddAsync(context, outbox.PendingOf(context), topic, key, value, options, ct);
+    }
+
+    /// <summary>
+    /// Confirms the unsaved records after a failed save or a rollback, so that the next save stores them.
+    /// </summary>
+    /// <param name="context">A context for which <c>AddOutbox</c> is registered.</param>
+    /// <exception cref="InvalidOperationException">The context has no outbox.</exception>
+    public static void KeepRecords(this DbContext context) => PendingOf(context).Keep();
+
+    /// <summary>Drops all unsaved records, and keeps the other changes.</summary>
+    /// <inheritdoc cref="KeepRecords"/>
+    public static void DiscardRecords(this DbContext context) => PendingOf(context).Discard();
+
+    private static PendingRecords PendingOf(DbContext context)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        return OutboxInterceptor.Of(context).PendingOf(context);
     }
 }

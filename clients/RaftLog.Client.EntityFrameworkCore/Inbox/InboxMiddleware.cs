@@ -15,9 +15,6 @@ internal sealed class InboxMiddleware<TContext>(TContext context, TimeProvider t
 /// <param name="time">Dates the marks.</param>
 internal abstract class InboxMiddleware(DbContext db, TimeProvider time) : IHandlerMiddleware
 {
-    /// <summary>The server's statement timeout, which a lock can cause as it does the client's.</summary>
-    private const string StatementCancelled = "57014";
-
     private static readonly Counter<long> Repeats = Instruments.Meter.CreateCounter<long>(
         "raftlog.client.inbox.repeats",
         "{message}",
@@ -25,6 +22,9 @@ internal abstract class InboxMiddleware(DbContext db, TimeProvider time) : IHand
     );
 
     private readonly InboxTable _table = new(db);
+
+    /// <summary>The rows by which this attempt checks its database; null if it cannot.</summary>
+    private InboxProgress.Expectation? _expected;
 
     public async ValueTask InvokeAsync<TKey, TValue>(
         HandlerContext<TKey, TValue> context,
@@ -40,8 +40,14 @@ internal abstract class InboxMiddleware(DbContext db, TimeProvider time) : IHand
         {
             await SingleAttempt.RunAsync(db, () => RunAsync(context, next, ct)).ConfigureAwait(false);
         }
-        catch
+        catch (Exception e)
         {
+            context.HasConflict = Failure.HasCause(e, static cause =>
+                cause is DbUpdateConcurrencyException || (cause is DbException error && Providers.IsConflict(error))
+            );
+            if (Failure.HasCause(e, cause => cause is DbException error && db.IsTransient(error)))
+                Failure.Mark(e, FailureKind.Output);
+
             // Outer middleware may call again with the same context.
             db.ChangeTracker.Clear();
             throw;
@@ -68,24 +74,24 @@ internal abstract class InboxMiddleware(DbContext db, TimeProvider time) : IHand
         CancellationToken ct
     )
     {
+        var progress = context.Progress as InboxProgress;
+        _expected = progress?.Expect();
         var transaction = await AsDependencyAsync(() => db.Database.BeginTransactionAsync(ct)).ConfigureAwait(false);
         await using (transaction.ConfigureAwait(false))
         {
             ReconnectGuard.Instance.Begin(db);
             try
             {
-                if (await HandleAsync(context, next, ct).ConfigureAwait(false))
-                    await transaction.CommitAsync(ct).ConfigureAwait(false);
+                if (await HandleAsync(context, next, ct).ConfigureAwait(false) is not { } mark)
+                    return;
+                await transaction.CommitAsync(ct).ConfigureAwait(false);
+                if (_expected is not null)
+                    progress?.Committed(_expected, mark);
             }
             catch (Exception e)
+                when (db.Database.GetDbConnection().State is ConnectionState.Closed or ConnectionState.Broken)
             {
-                if (
-                    db.Database.GetDbConnection().State is ConnectionState.Closed or ConnectionState.Broken
-                    || Failure.HasCause(e, static cause =>
-                        cause is DbException { IsTransient: true } or DbException { SqlState: StatementCancelled }
-                    )
-                )
-                    Failure.Mark(e, FailureKind.Output);
+                Failure.Mark(e, FailureKind.Output);
                 throw;
             }
             finally
@@ -96,28 +102,31 @@ internal abstract class InboxMiddleware(DbContext db, TimeProvider time) : IHand
     }
 
     /// <summary>
-    /// Returns true if the transaction has the marks and the handler's changes, and is to be committed.
+    /// Returns one of the marks if the transaction has them and the handler's changes, and is to be committed.
     /// </summary>
-    private async Task<bool> HandleAsync<TKey, TValue>(
+    private async Task<Guid?> HandleAsync<TKey, TValue>(
         HandlerContext<TKey, TValue> context,
         Func<CancellationToken, ValueTask> next,
         CancellationToken ct
     )
     {
         if (await AsDependencyAsync(() => MarkAsync(context, ct)).ConfigureAwait(false) is not [var first, ..])
-            return false;
+            return null;
         await next(ct).ConfigureAwait(false);
 
         // The record will return, or becomes a dead letter that can be redriven.
         if (context.Delivery?.Outcome is ShareOutcome.Released or ShareOutcome.Rejected)
-            return false;
+        {
+            db.ChangeTracker.Clear();
+            return null;
+        }
 
         // A statement whose exception the handler has caught may have ended the transaction. The save would then commit
         // by itself, or the commit would roll back without an error.
         if ((await _table.FindAsync([first], ct).ConfigureAwait(false)).Count == 0)
             throw new InvalidOperationException("The inbox's transaction was rolled back while the handler ran.");
         await db.SaveChangesAsync(ct).ConfigureAwait(false);
-        return true;
+        return first;
     }
 
     /// <summary>
@@ -126,7 +135,10 @@ internal abstract class InboxMiddleware(DbContext db, TimeProvider time) : IHand
     private async Task<List<Guid>> MarkAsync<TKey, TValue>(HandlerContext<TKey, TValue> context, CancellationToken ct)
     {
         var ids = context.RawRecords.Select(record => InboxTable.IdOf(context.GroupId, record)).ToList();
-        var seen = await _table.FindAsync(ids, ct).ConfigureAwait(false);
+        var wanted = _expected is null ? ids : [.. ids, _expected.Progress, .. _expected.Marks];
+        var seen = await _table.FindAsync(wanted, ct).ConfigureAwait(false);
+        if (_expected is not null && (context.Progress as InboxProgress)?.Check(_expected, seen) != true)
+            _expected = null;
         var fresh = ids.Zip(context.Records).Where(each => seen.Add(each.First)).ToList();
         if (fresh.Count < ids.Count)
             Repeats.Add(

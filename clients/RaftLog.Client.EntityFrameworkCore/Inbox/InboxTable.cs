@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
+using RaftLog.Primitives;
 using static Microsoft.EntityFrameworkCore.EF;
 
 namespace RaftLog.Client.EntityFrameworkCore.Inbox;
@@ -12,7 +13,17 @@ internal sealed class InboxTable(DbContext context)
 
     private const string Id = "Id";
     private const string HandledAtMs = "HandledAtMs";
-    private const int RowsPerDeletion = 10_000;
+
+    /// <summary>
+    /// The position and timestamp of a redriven record's original, as <c>raftlog queue redrive</c> writes it.
+    /// </summary>
+    private const string OriginHeader = "raftlog-origin";
+
+    /// <summary>At 5,000 locks, SQL Server locks the whole table.</summary>
+    private const int RowsPerDeletion = 2000;
+
+    /// <summary>A progress row stores its offset above this time, which no release's cleanup reaches.</summary>
+    private const long ProgressBase = 1L << 62;
 
     private IQueryable<Row> Rows => context.Set<Row>(Name).IgnoreQueryFilters();
 
@@ -32,6 +43,7 @@ internal sealed class InboxTable(DbContext context)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var origin = record.Headers.GetText(OutboxOptions.IdHeader)
+            ?? record.Headers.GetText(OriginHeader)
             ?? FormattableString.Invariant(
                 $"{record.Partition}@{record.Offset}@{record.Timestamp.ToUnixTimeMilliseconds()}"
             );
@@ -47,6 +59,13 @@ internal sealed class InboxTable(DbContext context)
         return new Guid(hash.GetHashAndReset().AsSpan(0, 16), bigEndian: true);
     }
 
+    /// <summary>Identifies the row with a group's progress in a partition.</summary>
+    internal static Guid IdOf(string group, TopicPartition partition)
+    {
+        var name = FormattableString.Invariant($"progress\0{partition.Topic}\0{group}\0{partition.Partition}");
+        return new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(name)).AsSpan(0, 16), bigEndian: true);
+    }
+
     /// <summary>Returns those of the ids that have a mark.</summary>
     internal Task<HashSet<Guid>> FindAsync(List<Guid> ids, CancellationToken ct) =>
         Rows.Select(static row => Property<Guid>(row, Id)).Where(id => ids.Contains(id)).ToHashSetAsync(ct);
@@ -55,7 +74,22 @@ internal sealed class InboxTable(DbContext context)
     /// Inserts marks. A concurrent transaction with the same mark waits, and fails if this one commits.
     /// </summary>
     internal Task InsertAsync(List<Guid> ids, long nowMs, CancellationToken ct) =>
-        DirectInsert.RunAsync(context, Name, ids.Select(id => new Row { [Id] = id, [HandledAtMs] = nowMs }), ct);
+        new TableSql(context, Name).InsertAsync(ids.ConvertAll(id => new Row { [Id] = id, [HandledAtMs] = nowMs }), ct);
+
+    /// <summary>Returns the offsets of those progress rows that exist.</summary>
+    internal Task<Dictionary<Guid, long>> ReadProgressAsync(List<Guid> ids, CancellationToken ct) =>
+        Rows.Where(row => ids.Contains(Property<Guid>(row, Id)))
+            .Select(static row => KeyValuePair.Create(Property<Guid>(row, Id), Property<long>(row, HandledAtMs)))
+            .ToDictionaryAsync(static row => row.Key, static row => row.Value - ProgressBase, ct);
+
+    internal Task WriteProgressAsync(Guid id, long offset, bool exists, CancellationToken ct) =>
+        exists
+            ? Rows.Where(row => Property<Guid>(row, Id) == id)
+                .ExecuteUpdateAsync(
+                    set => set.SetProperty(static row => Property<long>(row, HandledAtMs), ProgressBase + offset),
+                    ct
+                )
+            : InsertAsync([id], ProgressBase + offset, ct);
 
     /// <summary>Deletes old marks, in statements that are short enough for a command's timeout.</summary>
     internal async Task DeleteAsync(long beforeMs, CancellationToken ct)
@@ -63,6 +97,7 @@ internal sealed class InboxTable(DbContext context)
         var oldest = Rows.Where(row => Property<long>(row, HandledAtMs) < beforeMs)
             .OrderBy(static row => Property<long>(row, HandledAtMs))
             .Take(RowsPerDeletion);
-        while (await oldest.ExecuteDeleteAsync(ct).ConfigureAwait(false) == RowsPerDeletion) { }
+        while (await oldest.AnyAsync(ct).ConfigureAwait(false))
+            await oldest.ExecuteDeleteAsync(ct).ConfigureAwait(false);
     }
 }

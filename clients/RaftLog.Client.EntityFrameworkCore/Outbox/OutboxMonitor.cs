@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RaftLog.Client.Telemetry;
+using RaftLog.Protocol;
 
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
@@ -9,8 +11,9 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 /// Reports the age of the oldest unsent record. It reads the table itself, so it also works where no relay runs, or
 /// while the relay is stuck. Thread-safe.
 /// </summary>
-internal sealed class OutboxMonitor(Database database, OutboxOptions options, TimeProvider time) : IHealthCheck
+internal sealed class OutboxMonitor(Database database, RaftLogClient client, OutboxOptions options) : IHealthCheck
 {
+    private static readonly TimeSpan WaitInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The last age in seconds, for each running monitor that could read its table.</summary>
@@ -23,17 +26,17 @@ internal sealed class OutboxMonitor(Database database, OutboxOptions options, Ti
         "Age of the oldest record that the outbox has not published; 0 if it is empty."
     );
 
-    public async Task<HealthCheckResult> CheckHealthAsync(
+    private TimeProvider Time => client.Options.TimeProvider;
+
+    public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context,
         CancellationToken cancellationToken = default
-    )
-    {
-        var result = default(HealthCheckResult);
-        await database
-            .UseAsync(async db => result = await CheckAsync(new(db), cancellationToken).ConfigureAwait(false))
-            .ConfigureAwait(false);
-        return result;
-    }
+    ) => database.UseAsync(db => CheckAsync(db, cancellationToken));
+
+    /// <exception cref="InvalidOperationException">The context has no outbox.</exception>
+    internal static OutboxMonitor Of<TContext>(IServiceProvider services) =>
+        services.GetKeyedService<OutboxMonitor>(typeof(TContext))
+        ?? throw new InvalidOperationException($"There is no outbox. Call AddOutbox<{typeof(TContext).Name}>.");
 
     internal static KeyValuePair<string, object?> TagOf(Database database) => new("raftlog.db.context", database.Name);
 
@@ -48,24 +51,75 @@ internal sealed class OutboxMonitor(Database database, OutboxOptions options, Ti
             // The relay logs an outage. An old value would hide it.
             if (!sampling.IsCompletedSuccessfully)
                 Samples.TryRemove(this, out _);
-            await Task.Delay(SampleInterval, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(SampleInterval, Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         Samples.TryRemove(this, out _);
     }
 
+    /// <summary>Waits in real time, because the test's clock may stand still.</summary>
+    internal async Task WaitAsync(TimeSpan timeout, CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(timeout);
+        try
+        {
+            await database.UseAsync(db => WaitAsync(db, limit.Token)).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            var health = await database.UseAsync(db => CheckAsync(db, ct)).ConfigureAwait(false);
+            throw new TimeoutException(
+                $"The outbox of {database.Name} is not published after {timeout}. {health.Description}"
+            );
+        }
+    }
+
+    private async Task WaitAsync(DbContext db, CancellationToken ct)
+    {
+        var table = new OutboxTable(db);
+        var last = await table.ReadBoundAsync(isHighest: true, ct).ConfigureAwait(false);
+        while (await table.ReadBoundAsync(isHighest: false, ct).ConfigureAwait(false) <= last)
+            await Task.Delay(WaitInterval, ct).ConfigureAwait(false);
+        if (await RelayLease.ReadOutboxIdAsync(db, ct).ConfigureAwait(false) is not { } outbox)
+            return;
+
+        // A commit returns before the brokers have written its markers.
+        while (await IsCommittingAsync(options.TransactionalIdOf(outbox), ct).ConfigureAwait(false))
+            await Task.Delay(WaitInterval, ct).ConfigureAwait(false);
+    }
+
+    private async Task<bool> IsCommittingAsync(string transactionalId, CancellationToken ct)
+    {
+        try
+        {
+            return await client.Admin.DescribeTransactionAsync(transactionalId, ct).ConfigureAwait(false)
+                is { State: "PrepareCommit" };
+        }
+        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.TransactionalIdNotFound)
+        {
+            return false;
+        }
+    }
+
     private async Task<TimeSpan?> SampleAsync(OutboxTable table, CancellationToken ct)
     {
         TimeSpan? age = await table.ReadOldestAsync(ct).ConfigureAwait(false) is { } createdAtMs
-            ? TimeSpan.FromMilliseconds(Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - createdAtMs))
+            ? TimeSpan.FromMilliseconds(Math.Max(0, Time.GetUtcNow().ToUnixTimeMilliseconds() - createdAtMs))
             : null;
         Samples[this] = new(age?.TotalSeconds ?? 0, TagOf(database));
         return age;
     }
 
     /// <summary>The application can still accept work, so a backlog only degrades it.</summary>
-    private async Task<HealthCheckResult> CheckAsync(OutboxTable table, CancellationToken ct)
+    private async Task<HealthCheckResult> CheckAsync(DbContext db, CancellationToken ct)
     {
+        if (
+            await StoredCluster.FindConflictAsync(db, client.ClusterId, options, ct).ConfigureAwait(false) is
+            { } conflict
+        )
+            return HealthCheckResult.Degraded(conflict);
+        var table = new OutboxTable(db);
         if (await SampleAsync(table, ct).ConfigureAwait(false) is not { } age)
             return HealthCheckResult.Healthy("The outbox is empty.");
         var waiting = $"The oldest unsent record was added {(long)age.TotalSeconds} s ago.";

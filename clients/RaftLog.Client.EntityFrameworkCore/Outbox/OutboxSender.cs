@@ -66,6 +66,8 @@ internal sealed class OutboxSender(
     /// <exception cref="RaftLogException">The cluster is unavailable, or this relay is fenced.</exception>
     internal async Task<SendResult> SendAsync(List<OutboxRecord> batch, CancellationToken ct)
     {
+        // The records do not belong to the trace that hides the relay's queries.
+        Activity.Current = null;
         var topics = batch.GroupBy(static each => each.Topic, static (_, records) => records.ToList()).ToList();
         foreach (var records in topics)
         {

@@ -16,6 +16,9 @@ internal sealed class OutboxTable(DbContext context)
     /// <summary>Two parameters for each record stay within the 2,100 that SQL Server accepts.</summary>
     private const int RecordsMax = 1000;
 
+    /// <summary>EF Core's limit for SQL Server's parameters allows no more rows in one statement.</summary>
+    private const int RowsPerMergeMax = 200;
+
     private const string Sequence = "Sequence";
     private const string Id = "Id";
     private const string Topic = "Topic";
@@ -93,18 +96,7 @@ internal sealed class OutboxTable(DbContext context)
         );
     }
 
-    /// <summary>
-    /// Stops tracking the rows that are saved, and removes them from the list. A long-lived context would otherwise
-    /// keep all its records, and would find a duplicate key once the database reuses a number after a rollback.
-    /// </summary>
-    internal void DetachSaved(List<Row> rows)
-    {
-        var entries = rows.ConvertAll(context.Set<Row>(Name).Entry);
-        foreach (var entry in entries.Where(static each => each.State == EntityState.Unchanged))
-            entry.State = EntityState.Detached;
-        rows.Clear();
-        rows.AddRange(entries.Where(static each => each.State == EntityState.Added).Select(static each => each.Entity));
-    }
+    internal static string TopicOf(Row row) => (string)row[Topic];
 
     /// <summary>
     /// Reads the oldest records that are not held. There is no cursor, so a transaction that commits late is found.
@@ -117,27 +109,29 @@ internal sealed class OutboxTable(DbContext context)
         ReadAsync(Rows.Where(row => Property<long>(row, Hold) > afterKeyHash), bytesMax, ct);
 
     internal Task HoldAsync(IReadOnlyCollection<OutboxRecord> records, CancellationToken ct) =>
-        records.Count == 0
-            ? Task.CompletedTask
-            : RowsOf(records)
-                .ExecuteUpdateAsync(
-                    static set =>
-                        set.SetProperty(row => Property<long>(row, Hold), row => Property<long>(row, KeyHash)),
-                    ct
-                );
+        ChangeAsync(records, static sql => $"{sql.Column(Hold)} = {sql.Column(KeyHash)}", ct);
 
     internal Task SetErrorAsync(IReadOnlyCollection<OutboxRecord> records, string error, CancellationToken ct) =>
-        RowsOf(records)
-            .ExecuteUpdateAsync(set => set.SetProperty(static row => Property<string>(row, Error), error), ct);
+        ChangeAsync(records, sql => $"{sql.Column(Error)} = {sql.Parameter(Error, error)}", ct);
 
     internal Task DeleteAsync(IReadOnlyCollection<OutboxRecord> records, CancellationToken ct) =>
-        RowsOf(records).ExecuteDeleteAsync(ct);
+        ChangeAsync(records, assignment: null, ct);
 
-    /// <summary>Scans the table, because the ids have no index.</summary>
-    internal Task DeleteAsync(List<Guid> ids, CancellationToken ct) =>
-        ids.Count == 0
-            ? Task.CompletedTask
-            : Rows.Where(row => ids.Contains(Property<Guid>(row, Id))).ExecuteDeleteAsync(ct);
+    /// <summary>The ids have no index. A query scans the table without waiting for open transactions.</summary>
+    internal async Task DeleteAsync(List<Guid> ids, CancellationToken ct)
+    {
+        if (ids.Count == 0)
+            return;
+        var found = Select(Rows.Where(row => ids.Contains(Property<Guid>(row, Id))), bytesMax: 0);
+        await DeleteAsync(await found.ToListAsync(ct).ConfigureAwait(false), ct).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the lowest or the highest sequence number; null if the table is empty.</summary>
+    internal Task<long?> ReadBoundAsync(bool isHighest, CancellationToken ct)
+    {
+        var numbers = Rows.Select(static row => (long?)Property<long>(row, Sequence));
+        return isHighest ? numbers.MaxAsync(ct) : numbers.MinAsync(ct);
+    }
 
     /// <summary>Returns the time at which the oldest record was added; null if there is none.</summary>
     internal Task<long?> ReadOldestAsync(CancellationToken ct) =>
@@ -165,13 +159,38 @@ internal sealed class OutboxTable(DbContext context)
         rows.OrderBy(static row => Property<long>(row, Hold)).ThenBy(static row => Property<long>(row, Sequence));
 
     /// <summary>
-    /// The ids identify the rows, because a restored database reuses sequence numbers. Those use the index.
+    /// Updates rows, or deletes them if there is no assignment. The ids identify the rows, because a restored database
+    /// reuses sequence numbers. Those use the index. MySQL would rather scan a small table, and wait for each
+    /// uncommitted row.
     /// </summary>
-    private IQueryable<Row> RowsOf(IReadOnlyCollection<OutboxRecord> records)
+    private async Task ChangeAsync(
+        IReadOnlyCollection<OutboxRecord> records,
+        Func<TableSql, string>? assignment,
+        CancellationToken ct
+    )
+    {
+        var sql = new TableSql(context, Name);
+        var hint = context.IsMySql() ? " FORCE INDEX (PRIMARY)" : "";
+        foreach (var chunk in records.Chunk(RecordsMax))
+        {
+            var change = assignment is null
+                ? $"DELETE {(hint.Length > 0 ? $"{sql.Table} " : "")}FROM {sql.Table}{hint}"
+                : $"UPDATE {sql.Table}{hint} SET {assignment(sql)}";
+            var numbers = string.Join(", ", chunk.Select(each => sql.Parameter(Sequence, each.Sequence)));
+            var ids = string.Join(", ", chunk.Select(each => sql.Parameter(Id, each.Id)));
+            await sql.ExecuteAsync(
+                    $"{change} WHERE {sql.Column(Sequence)} IN ({numbers}) AND {sql.Column(Id)} IN ({ids})",
+                    ct
+                )
+                .ConfigureAwait(false);
+        }
+    }
+
+    private IQueryable<Row> RowsOf(List<OutboxRecord> records)
     {
         var (numbers, ids) = (
-            records.Select(static each => each.Sequence).ToList(),
-            records.Select(static each => each.Id).ToList()
+            records.ConvertAll(static each => each.Sequence),
+            records.ConvertAll(static each => each.Id)
         );
         return Rows.Where(row =>
             numbers.Contains(Property<long>(row, Sequence)) && ids.Contains(Property<Guid>(row, Id))
@@ -181,6 +200,11 @@ internal sealed class OutboxTable(DbContext context)
     private async Task<List<OutboxRecord>> ReadAsync(IQueryable<Row> rows, long bytesMax, CancellationToken ct)
     {
         var all = await Select(InOrder(rows).Take(RecordsMax), InlineBytesMax).ToListAsync(ct).ConfigureAwait(false);
+        RecordIds.RestoreOrder(all);
+
+        // The page may end within a statement's rows.
+        if (all.Count == RecordsMax && context.IsSqlServer())
+            all = all[..^RowsPerMergeMax];
         var bytes = 0L;
         var batch = all.TakeWhile((each, index) => (bytes += each.Size) <= bytesMax || index == 0).ToList();
         if (batch.FindAll(static each => each.Size > InlineBytesMax) is not [_, ..] large)

@@ -1,112 +1,16 @@
-using System.Data.Common;
-using System.Runtime.CompilerServices;
-using System.Transactions;
-using Microsoft.EntityFrameworkCore.Diagnostics;
-using RaftLog.Client.Consuming;
 using RaftLog.Client.Hosting.ExactlyOnce;
 
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
-/// <summary>
-/// Adds records to the contexts of one type, and signals their commits. It is an interceptor of those contexts, which
-/// is also how a context finds it. Thread-safe.
-/// </summary>
-internal sealed class OutboxWriter(OutputSerializer serializer, TimeProvider time)
-    : DbTransactionInterceptor,
-        ISaveChangesInterceptor
+/// <summary>Checks and serializes records, and adds them to the contexts of one type. Thread-safe.</summary>
+internal sealed class OutboxWriter(OutputSerializer serializer, Database database, TimeProvider time)
 {
-    private readonly ConditionalWeakTable<DbContext, AddedRows> _added = [];
-
-    /// <summary>Set after a transaction with records has committed in this process.</summary>
-    internal AsyncSignal Commits { get; } = new();
-
-    public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
-    {
-        if (eventData.Context is not { } context || !_added.TryGetValue(context, out var added))
-            return result;
-        var current = context.Database.CurrentTransaction?.TransactionId;
-        if (added.HasUnsaved(context, transaction => transaction != current))
-            throw new InvalidOperationException(
-                "A record was added in a transaction that has rolled back, and would be published now. Call ChangeTracker.Clear() after the rollback."
-            );
-        added.Unsaved.Clear();
-        return result;
-    }
-
-    public ValueTask<InterceptionResult<int>> SavingChangesAsync(
-        DbContextEventData eventData,
-        InterceptionResult<int> result,
-        CancellationToken cancellationToken = default
-    ) => new(SavingChanges(eventData, result));
-
-    public override InterceptionResult TransactionCommitting(
-        DbTransaction transaction,
-        TransactionEventData eventData,
-        InterceptionResult result
-    ) =>
-        eventData.Context is { } context
-        && _added.TryGetValue(context, out var added)
-        && added.HasUnsaved(context, each => each == eventData.TransactionId)
-            ? throw new InvalidOperationException(
-                "The transaction would commit without a record that was added in it. Call SaveChanges before Commit."
-            )
-            : result;
-
-    public override ValueTask<InterceptionResult> TransactionCommittingAsync(
-        DbTransaction transaction,
-        TransactionEventData eventData,
-        InterceptionResult result,
-        CancellationToken cancellationToken = default
-    ) => new(TransactionCommitting(transaction, eventData, result));
-
-    public int SavedChanges(SaveChangesCompletedEventData eventData, int result)
-    {
-        if (eventData.Context is not { } context || !_added.TryGetValue(context, out var added))
-            return result;
-        new OutboxTable(context).DetachSaved(added.Tracked);
-        if (context.Database.CurrentTransaction is not null || !added.AwaitsCommit)
-            return result;
-        added.AwaitsCommit = false;
-        if ((context.Database.GetEnlistedTransaction() ?? Transaction.Current) is { } ambient)
-            ambient.TransactionCompleted += (_, _) => Commits.Set();
-        else
-            Commits.Set();
-        return result;
-    }
-
-    public ValueTask<int> SavedChangesAsync(
-        SaveChangesCompletedEventData eventData,
-        int result,
-        CancellationToken cancellationToken = default
-    ) => new(SavedChanges(eventData, result));
-
-    public override void TransactionCommitted(DbTransaction transaction, TransactionEndEventData eventData)
-    {
-        if (eventData.Context is not { } context || !_added.TryGetValue(context, out var added) || !added.AwaitsCommit)
-            return;
-        added.AwaitsCommit = false;
-        Commits.Set();
-    }
-
-    public override Task TransactionCommittedAsync(
-        DbTransaction transaction,
-        TransactionEndEventData eventData,
-        CancellationToken cancellationToken = default
-    )
-    {
-        TransactionCommitted(transaction, eventData);
-        return Task.CompletedTask;
-    }
-
-    /// <exception cref="InvalidOperationException">The context has no outbox.</exception>
-    internal static OutboxWriter Of(DbContext context) =>
-        Interceptors.Find<OutboxWriter>(context)
-        ?? throw new InvalidOperationException(
-            $"This {context.GetType().Name} has no outbox. Call AddRaftLog().AddOutbox<{context.GetType().Name}>(), and get the context from dependency injection."
-        );
+    /// <summary>Null until the host has started, and if this process runs no relay.</summary>
+    internal RelayedTables? Relayed { get; set; }
 
     internal async Task<Guid> AddAsync<TKey, TValue>(
         DbContext context,
+        PendingRecords pending,
         string topic,
         TKey key,
         TValue value,
@@ -136,32 +40,12 @@ internal sealed class OutboxWriter(OutputSerializer serializer, TimeProvider tim
                         nameof(options)
                     )
             );
-        var id = Guid.CreateVersion7(time.GetUtcNow());
-        var added = _added.GetOrCreateValue(context);
-        var row = new OutboxTable(context).Add(id, record, partitioner, time.GetUtcNow().ToUnixTimeMilliseconds());
-        added.Tracked.Add(row);
-        if (context.Database.CurrentTransaction is { } transaction)
-            added.Unsaved.Add((row, transaction.TransactionId));
-        added.AwaitsCommit = true;
+        if (Relayed is not null)
+            await Relayed.CheckAsync(context, ct).ConfigureAwait(false);
+        var now = time.GetUtcNow();
+        var id = pending.Ids.Next(now);
+        UnsavedRecordsMonitor.Watch(context, pending, database);
+        pending.Add(new OutboxTable(context).Add(id, record, partitioner, now.ToUnixTimeMilliseconds()));
         return id;
-    }
-
-    /// <summary>
-    /// The records of one context. A pooled context keeps this object, which costs at most one needless query.
-    /// </summary>
-    private sealed class AddedRows
-    {
-        internal List<Row> Tracked { get; } = [];
-
-        /// <summary>The rows that were added in an explicit transaction since the last call of SaveChanges.</summary>
-        internal List<(Row Row, Guid Transaction)> Unsaved { get; } = [];
-
-        internal bool AwaitsCommit { get; set; }
-
-        internal bool HasUnsaved(DbContext context, Predicate<Guid> inTransaction) =>
-            Unsaved.Exists(each =>
-                inTransaction(each.Transaction)
-                && context.Set<Row>(OutboxTable.Name).Entry(each.Row).State == EntityState.Added
-            );
     }
 }

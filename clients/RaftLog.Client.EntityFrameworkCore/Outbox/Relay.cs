@@ -81,19 +81,21 @@ internal sealed class Relay(Database database, RaftLogClient client, OutboxOptio
         var (connectionString, checkedAt) = (context.Database.GetConnectionString(), Time.GetTimestamp());
         if (!await lease.TryAcquireAsync(context, ct).ConfigureAwait(false))
             return;
-        var sender = new OutboxSender(
-            client,
-            $"{options.TransactionalIdPrefix}{lease.Outbox:N}",
-            options.Compression,
-            _sizer
-        );
+        var sender = new OutboxSender(client, options.TransactionalIdOf(lease.Outbox), options.Compression, _sizer);
         try
         {
+            if (!await TryConnectAsync(context, lease, stopping, ct).ConfigureAwait(false))
+                return;
+            var clusterId = client.ClusterId;
+            await StoredCluster.ClaimAsync(context, clusterId, options, ct).ConfigureAwait(false);
             var term = new RelayTerm(context, lease, sender, database, options, Time);
             await term.BeginAsync(ct).ConfigureAwait(false);
             Backoff? idle = null;
             long? drainsSince = null;
-            while (drainsSince is not { } since || Time.GetElapsedTime(since) < DrainTimeout)
+            while (
+                client.ClusterId == clusterId
+                && (drainsSince is not { } since || Time.GetElapsedTime(since) < DrainTimeout)
+            )
             {
                 var (commit, isLast) = (commits.Next, stopping.IsCancellationRequested);
                 _stepStartedAt = Time.GetTimestamp();
@@ -112,7 +114,10 @@ internal sealed class Relay(Database database, RaftLogClient client, OutboxOptio
                 // The relay follows the application to another database, once this one is drained.
                 if (Time.GetElapsedTime(checkedAt) > options.LeaseTimeout)
                 {
-                    if (await database.ReadConnectionStringAsync().ConfigureAwait(false) != connectionString)
+                    var current = database.UseAsync(static next =>
+                        Task.FromResult(next.Database.GetConnectionString())
+                    );
+                    if (await current.ConfigureAwait(false) != connectionString)
                         return;
                     checkedAt = Time.GetTimestamp();
                 }
@@ -129,6 +134,27 @@ internal sealed class Relay(Database database, RaftLogClient client, OutboxOptio
         }
     }
 
-    private async Task WaitAsync(Task commit, TimeSpan limit, CancellationToken stopping) =>
-        await commit.WaitAsync(limit, Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    /// <summary>Returns false if the host stops while there is nothing to publish.</summary>
+    private async Task<bool> TryConnectAsync(
+        DbContext context,
+        RelayLease lease,
+        CancellationToken stopping,
+        CancellationToken ct
+    )
+    {
+        var connecting = client.ConnectAsync(ct);
+        await lease
+            .KeepDuringAsync(context, WaitAsync(connecting, Timeout.InfiniteTimeSpan, stopping), ct)
+            .ConfigureAwait(false);
+        if (
+            stopping.IsCancellationRequested
+            && await new OutboxTable(context).ReadOldestAsync(ct).ConfigureAwait(false) is null
+        )
+            return false;
+        await lease.KeepDuringAsync(context, connecting, ct).ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task WaitAsync(Task task, TimeSpan limit, CancellationToken stopping) =>
+        await task.WaitAsync(limit, Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

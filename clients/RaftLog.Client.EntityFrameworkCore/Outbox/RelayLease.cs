@@ -5,7 +5,7 @@ using static Microsoft.EntityFrameworkCore.EF;
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
 /// <summary>
-/// The single row that elects the relay, and records what it has published (ADR 0045). Every write replaces the row's
+/// The row that elects the relay, and records what it has published (ADR 0045). Every write replaces the row's
 /// token, and succeeds only if the token is still the one that the writer last saw. A lease expires when an observer
 /// has seen no new token for the timeout, so no clocks are compared. Not thread-safe.
 /// </summary>
@@ -15,11 +15,11 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 internal sealed class RelayLease(string owner, TimeSpan timeout, TimeProvider time)
 {
     internal const string Name = "RaftLogOutboxLease";
+    internal const string Owner = "Owner";
     internal const int OwnerLengthMax = 200;
 
     private const string Id = "Id";
     private const string OutboxId = "OutboxId";
-    private const string Owner = "Owner";
     private const string Token = "Token";
     private const string Published = "Published";
     private const int GuidBytes = 16;
@@ -50,10 +50,11 @@ internal sealed class RelayLease(string owner, TimeSpan timeout, TimeProvider ti
     /// <summary>Takes the lease if it is free, expired, or this relay's.</summary>
     internal async Task<bool> TryAcquireAsync(DbContext context, CancellationToken ct)
     {
-        var row = await RowsOf(context).AsNoTracking().SingleOrDefaultAsync(ct).ConfigureAwait(false);
+        var row = await RowOf(context).AsNoTracking().SingleOrDefaultAsync(ct).ConfigureAwait(false);
         if (row is null)
         {
-            await CreateAsync(context, ct).ConfigureAwait(false);
+            // A test's cleanup may have deleted the row while a batch was being published.
+            await CreateAsync(context, PublishedIds, ct).ConfigureAwait(false);
             return await TryAcquireAsync(context, ct).ConfigureAwait(false);
         }
 
@@ -96,36 +97,49 @@ internal sealed class RelayLease(string owner, TimeSpan timeout, TimeProvider ti
     /// <summary>Lets another relay take over at once.</summary>
     internal Task ReleaseAsync(DbContext context, CancellationToken ct) => TryWriteAsync(context, newOwner: null, ct);
 
-    private static IQueryable<Row> RowsOf(DbContext context) =>
-        context.Set<Row>(Name).IgnoreQueryFilters().Where(static row => Property<int>(row, Id) == 1);
+    internal static IQueryable<Row> RowOf(DbContext context, int id = 1) =>
+        context.Set<Row>(Name).IgnoreQueryFilters().Where(row => Property<int>(row, Id) == id);
 
-    private static async Task CreateAsync(DbContext context, CancellationToken ct)
-    {
-        var row = new Row
+    internal static Row NewRow(int id, List<Guid> published) =>
+        new()
         {
-            [Id] = 1,
+            [Id] = id,
             [OutboxId] = Guid.NewGuid(),
             [Token] = Guid.NewGuid(),
-            [Published] = Array.Empty<byte>(),
+            [Published] = Encode(published),
         };
+
+    /// <summary>Returns null if no relay has used this table.</summary>
+    internal static Task<Guid?> ReadOutboxIdAsync(DbContext context, CancellationToken ct) =>
+        RowOf(context).Select(static row => (Guid?)Property<Guid>(row, OutboxId)).SingleOrDefaultAsync(ct);
+
+    /// <summary>Inserts the row, unless it exists.</summary>
+    internal static async Task CreateAsync(DbContext context, List<Guid> published, CancellationToken ct)
+    {
         try
         {
-            await DirectInsert.RunAsync(context, Name, [row], ct).ConfigureAwait(false);
+            await new TableSql(context, Name).InsertAsync([NewRow(1, published)], ct).ConfigureAwait(false);
         }
         catch (DbException)
         {
             // Another relay may have been first.
-            if (!await RowsOf(context).AnyAsync(ct).ConfigureAwait(false))
+            if (!await RowOf(context).AnyAsync(ct).ConfigureAwait(false))
                 throw;
         }
     }
 
+    private static byte[] Encode(List<Guid> ids)
+    {
+        var bytes = new byte[ids.Count * GuidBytes];
+        for (var i = 0; i < ids.Count; i++)
+            ids[i].TryWriteBytes(bytes.AsSpan(i * GuidBytes));
+        return bytes;
+    }
+
     private async Task<bool> TryWriteAsync(DbContext context, string? newOwner, CancellationToken ct)
     {
-        var (old, next, published) = (_token, Guid.NewGuid(), new byte[PublishedIds.Count * GuidBytes]);
-        for (var i = 0; i < PublishedIds.Count; i++)
-            PublishedIds[i].TryWriteBytes(published.AsSpan(i * GuidBytes));
-        var written = await RowsOf(context)
+        var (old, next, published) = (_token, Guid.NewGuid(), Encode(PublishedIds));
+        var written = await RowOf(context)
             .Where(row => Property<Guid>(row, Token) == old)
             .ExecuteUpdateAsync(
                 set =>
@@ -135,6 +149,12 @@ internal sealed class RelayLease(string owner, TimeSpan timeout, TimeProvider ti
                 ct
             )
             .ConfigureAwait(false);
+
+        // With NOCOUNT, SQL Server reports -1.
+        if (written < 0)
+            written = await RowOf(context)
+                .CountAsync(row => Property<Guid>(row, Token) == next, ct)
+                .ConfigureAwait(false);
         if (written == 0)
             return false;
         (_token, _tokenSeenAt) = (next, time.GetTimestamp());

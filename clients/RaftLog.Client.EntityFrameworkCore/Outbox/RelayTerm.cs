@@ -48,6 +48,8 @@ internal sealed class RelayTerm(
         await FenceAsync(ct).ConfigureAwait(false);
         await _table.DeleteAsync(lease.PublishedIds, ct).ConfigureAwait(false);
         lease.PublishedIds = [];
+        if (await context.HasLockingReadsAsync(ct).ConfigureAwait(false))
+            DatabaseLog.ReadsLock(database.Log, database.Name);
         DatabaseLog.RelayActive(database.Log, database.Name, sender.TransactionalId);
     }
 

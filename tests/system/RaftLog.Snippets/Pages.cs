@@ -1,9 +1,13 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RaftLog.Client;
+using RaftLog.Client.EntityFrameworkCore;
 using RaftLog.Client.Hosting;
 using RaftLog.Client.SchemaRegistry;
+using RaftLog.Snippets.Outbox;
 using RaftLog.Testing;
 
 namespace RaftLog.Snippets;
@@ -20,6 +24,7 @@ internal static class Pages
             "clients/RaftLog.Aspire.Hosting/README.md" => new AspirePage(),
             "clients/RaftLog.Broker.Hosting/README.md" => new BrokerHostingPage(),
             "clients/RaftLog.Client/README.md" => new ClientPage(),
+            "clients/RaftLog.Client.EntityFrameworkCore/README.md" => new OutboxPage(),
             "clients/RaftLog.Client.Hosting/README.md" => new HostingPage(),
             "clients/RaftLog.Client.SchemaRegistry/README.md"
             or "clients/RaftLog.Client.SchemaRegistry.Json/README.md" => new HostPage(),
@@ -78,6 +83,30 @@ public class HostingPage : HostPage
         Snippet.IsProgram
             ? ProduceAsync("greetings", "en", "hello", "goodbye")
             : ProduceAsync("orders", "o-1", "one coffee");
+}
+
+public class OutboxPage : HostPage
+{
+    internal override string Usings =>
+        "Microsoft.EntityFrameworkCore RaftLog.Client.EntityFrameworkCore RaftLog.Snippets.Outbox";
+
+    // ArrangeAsync sets this before a fragment runs.
+    protected Shop shop { get; private set; } = null!;
+
+    protected Order order { get; } = new() { Item = "tea" };
+
+    internal override async Task ArrangeAsync()
+    {
+        builder.Services.AddDbContext<Shop>(static o => o.UseSqlite("Data Source=shop.db"));
+        var services = new ServiceCollection()
+            .AddLogging()
+            .AddDbContext<Shop>(static o => o.UseSqlite("Data Source=shop.db"));
+        services.AddRaftLog().AddOutbox<Shop>();
+        shop = Own(services.BuildServiceProvider()).GetRequiredService<Shop>();
+        await shop.Database.EnsureCreatedAsync(ct);
+        shop.Add(order);
+        await shop.SaveChangesAsync(ct);
+    }
 }
 
 public class ClientPage : Context

@@ -180,7 +180,7 @@ public class InboxTests
         );
 
         Assert.Equal(["tea", "last"], await scene.EffectsUntilAsync("last"));
-        Assert.Equal(2, await scene.CountAsync("RaftLogInbox"));
+        Assert.Equal(2, await scene.CountMarksAsync());
     }
 
     [Fact]
@@ -190,13 +190,15 @@ public class InboxTests
         await SendAsync(scene, "tea");
         await StartAsync(scene);
         await scene.EffectsUntilAsync("tea");
-        await scene.ExecuteAsync("""UPDATE "RaftLogInbox" SET "HandledAtMs" = "HandledAtMs" - 1296000000""");
+        await scene.ExecuteAsync(
+            """UPDATE "RaftLogInbox" SET "HandledAtMs" = "HandledAtMs" - 1296000000 WHERE "HandledAtMs" < 9999999999999"""
+        );
         await SendAsync(scene, "last");
         await scene.EffectsUntilAsync("last");
 
         await scene.StartInstanceAsync(add: static b => b.AddInbox<Shop>());
 
-        await Waiting.UntilAsync(async () => await scene.CountAsync("RaftLogInbox") == 1);
+        await Waiting.UntilAsync(async () => await scene.CountMarksAsync() == 1);
     }
 
     [Fact]
@@ -213,10 +215,10 @@ public class InboxTests
         Assert.StartsWith("Transforms is an exactly-once handler.", failure.Message, StringComparison.Ordinal);
     }
 
-    private static void Subscribe(HandlerOptions<string, string> options) =>
+    internal static void Subscribe(HandlerOptions<string, string> options) =>
         (options.GroupId, options.Topics, options.RetryBackoff) = ("billing", ["orders"], TimeSpan.FromMilliseconds(1));
 
-    private static Task<IHost> StartAsync(
+    internal static Task<IHost> StartAsync(
         Scene scene,
         Func<Shop, Task>? more = null,
         Action<HandlerOptions<string, string>>? configure = null
@@ -233,7 +235,7 @@ public class InboxTests
                 });
         });
 
-    private static async Task SendAsync(Scene scene, string value, RecordOptions options = default)
+    internal static async Task SendAsync(Scene scene, string value, RecordOptions options = default)
     {
         await using var producer = scene.Client.CreateProducer<string, string>();
         await producer.SendAsync("orders", "k", value, options, Ct);

@@ -106,7 +106,10 @@ public class OutboxTests
     [Fact]
     public async Task A_transaction_that_commits_late_is_not_passed_over()
     {
-        Assert.SkipUnless(Scene.HasPostgres, "SQLite has one writer at a time; needs RAFTLOG_POSTGRES");
+        Assert.SkipUnless(
+            Scene.HasServer,
+            "SQLite has one writer at a time; needs RAFTLOG_POSTGRES or RAFTLOG_MARIADB"
+        );
         await using var scene = await Scene.StartAsync();
         var host = await scene.StartInstanceAsync();
         await using var scope = host.Services.CreateAsyncScope();
@@ -191,7 +194,12 @@ public class OutboxTests
             CancellationToken cancellationToken = default
         )
         {
-            if (HasFailed || !command.CommandText.StartsWith("INSERT INTO \"RaftLogOutbox\"", StringComparison.Ordinal))
+            if (
+                HasFailed
+                || !command
+                    .CommandText.Replace('`', '"')
+                    .Contains("INSERT INTO \"RaftLogOutbox\"", StringComparison.Ordinal)
+            )
                 return result;
             HasFailed = true;
             await result.DisposeAsync();

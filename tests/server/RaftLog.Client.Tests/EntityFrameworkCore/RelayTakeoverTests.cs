@@ -69,13 +69,13 @@ public class RelayTakeoverTests
                     return shop;
                 })
         );
-        await Waiting.UntilAsync(async () => await old.CountAsync("RaftLogOutboxLease") == 1);
+        await Waiting.UntilAsync(async () => await old.CountAsync("RaftLogOutboxLease") == 2);
 
         Volatile.Write(ref current, next);
 
         await Scene.SaveAsync(host, "orders", "k:1");
         Assert.Equal(1, (await old.ReadRecordsAsync("orders", 1)).Count(static each => each.Value == "1"));
-        Assert.Equal(1, await next.CountAsync("RaftLogOutboxLease"));
+        Assert.Equal(2, await next.CountAsync("RaftLogOutboxLease"));
         await host.StopAsync(Ct);
     }
 

@@ -1,8 +1,10 @@
+using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using RaftLog.Client.EntityFrameworkCore;
 using RaftLog.Client.Hosting;
 using RaftLog.Testing;
@@ -11,12 +13,13 @@ using RaftLog.TestKit.Brokers;
 namespace RaftLog.Client.Tests.EntityFrameworkCore;
 
 /// <summary>
-/// A broker, a database, and the instances of an application. The database is SQLite, or PostgreSQL if RAFTLOG_POSTGRES
-/// has a connection string.
+/// A broker, a database, and the instances of an application. The database is SQLite, unless RAFTLOG_POSTGRES or
+/// RAFTLOG_MARIADB has a connection string.
 /// </summary>
 internal sealed class Scene : IAsyncDisposable
 {
     private static readonly string? Postgres = Environment.GetEnvironmentVariable("RAFTLOG_POSTGRES");
+    private static readonly string? MariaDb = Environment.GetEnvironmentVariable("RAFTLOG_MARIADB");
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-outbox-");
     private readonly string _database = $"shop_{Guid.NewGuid():N}";
@@ -24,9 +27,12 @@ internal sealed class Scene : IAsyncDisposable
 
     private Scene(EmbeddedBroker broker) => (Broker, Client) = (broker, new(broker.BootstrapServers));
 
-    internal static bool HasPostgres => Postgres is not null;
+    internal static bool HasServer => (Postgres ?? MariaDb) is not null;
 
     internal EmbeddedBroker Broker { get; }
+
+    /// <summary>The warnings and errors of all instances.</summary>
+    internal RecordingLogs Logs { get; } = new();
 
     internal RaftLogClient Client { get; }
 
@@ -77,19 +83,19 @@ internal sealed class Scene : IAsyncDisposable
         return new(options.Options);
     }
 
-    /// <summary>Starts an instance with a pooled context, an outbox and both health checks.</summary>
+    /// <summary>Starts an instance with a context, an outbox and both health checks.</summary>
     internal async Task<IHost> StartInstanceAsync(
         Action<OutboxOptions>? outbox = null,
         Action<RaftLogBuilder>? add = null,
-        Action<DbContextOptionsBuilder>? database = null
+        Action<DbContextOptionsBuilder>? database = null,
+        bool isPooled = true
     )
     {
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
-        builder.Services.AddDbContextPool<Shop>(options =>
-        {
-            UseDatabase(options);
-            database?.Invoke(options);
-        });
+        builder.Logging.AddProvider(Logs).SetMinimumLevel(LogLevel.Warning);
+        _ = isPooled
+            ? builder.Services.AddDbContextPool<Shop>(Configure)
+            : builder.Services.AddDbContext<Shop>(Configure);
         var raftLog = builder
             .Services.AddRaftLog(o => o.BootstrapServers = Broker.BootstrapServers)
             .AddOutbox<Shop>(o =>
@@ -104,6 +110,12 @@ internal sealed class Scene : IAsyncDisposable
         _hosts.Add(host);
         await host.StartAsync(Ct);
         return host;
+
+        void Configure(DbContextOptionsBuilder options)
+        {
+            UseDatabase(options);
+            database?.Invoke(options);
+        }
     }
 
     internal async Task<List<ConsumedRecord<string, string>>> ReadRecordsAsync(string topic, int count)
@@ -138,10 +150,18 @@ internal sealed class Scene : IAsyncDisposable
         return await shop.Set<Dictionary<string, object>>(table).CountAsync(Ct);
     }
 
+    /// <summary>Counts the inbox's marks, without its progress rows.</summary>
+    internal async Task<int> CountMarksAsync()
+    {
+        await using var shop = OpenShop();
+        return await shop.Set<Dictionary<string, object>>("RaftLogInbox")
+            .CountAsync(static row => EF.Property<long>(row, "HandledAtMs") < 1L << 62, Ct);
+    }
+
     internal async Task ExecuteAsync(string sql)
     {
         await using var shop = OpenShop();
-        await shop.Database.ExecuteSqlRawAsync(sql, Ct);
+        await shop.Database.ExecuteSqlRawAsync(MariaDb is null ? sql : sql.Replace('"', '`'), Ct);
     }
 
     /// <summary>Waits for an effect, and returns all effects so far.</summary>
@@ -170,7 +190,11 @@ internal sealed class Scene : IAsyncDisposable
 
     internal void UseDatabase(DbContextOptionsBuilder options)
     {
-        if (Postgres is null)
+        if (MariaDb is not null)
+            options.UseMySql($"{MariaDb};Database={_database}", ServerVersion.Parse("10.11.0-mariadb"), static o =>
+                o.ExecutionStrategy(static each => new RetryingStrategy(each))
+            );
+        else if (Postgres is null)
             options.UseSqlite(SqliteConnectionString, static o =>
                 o.ExecutionStrategy(static each => new RetryingStrategy(each))
             );
@@ -180,12 +204,16 @@ internal sealed class Scene : IAsyncDisposable
             );
     }
 
+    /// <summary>An error that only the execution strategy knows to be transient, like most of SQL Server's.</summary>
+    internal sealed class BusyException() : DbException("The database is busy.");
+
     /// <summary>
-    /// Retries a <see cref="TimeoutException"/>. Like any such strategy, it rejects plain explicit transactions.
+    /// Retries a timeout and a <see cref="BusyException"/>. Like any such strategy, it rejects plain explicit
+    /// transactions.
     /// </summary>
     private sealed class RetryingStrategy(ExecutionStrategyDependencies dependencies)
         : ExecutionStrategy(dependencies, 3, TimeSpan.Zero)
     {
-        protected override bool ShouldRetryOn(Exception exception) => exception is TimeoutException;
+        protected override bool ShouldRetryOn(Exception exception) => exception is TimeoutException or BusyException;
     }
 }

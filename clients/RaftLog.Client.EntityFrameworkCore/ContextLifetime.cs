@@ -1,16 +1,16 @@
 using Microsoft.Extensions.DependencyInjection;
 
-namespace RaftLog.Client.EntityFrameworkCore.Inbox;
+namespace RaftLog.Client.EntityFrameworkCore;
 
 /// <summary>
 /// Checks that a scope has exactly one context, and that it is the scope's own. With another instance, the inbox would
-/// commit its mark without the handler's changes.
+/// commit its mark without the handler's changes, and nobody would save the records of <see cref="IOutbox"/>.
 /// </summary>
 internal static class ContextLifetime
 {
     /// <exception cref="InvalidOperationException">The context is not scoped, or another service type has its
     /// own.</exception>
-    internal static async Task CheckAsync<TContext>(IServiceCollection services, IServiceProvider root)
+    internal static async Task CheckAsync<TContext>(IServiceCollection services, IServiceProvider root, string user)
         where TContext : DbContext
     {
         var (name, scope, other) = (typeof(TContext).Name, root.CreateAsyncScope(), root.CreateAsyncScope());
@@ -23,7 +23,7 @@ internal static class ContextLifetime
                 || context == other.ServiceProvider.GetService<TContext>()
             )
                 throw new InvalidOperationException(
-                    $"{name} must be a scoped service, so that the inbox saves the handler's changes. Register it with the default lifetime."
+                    $"{name} must be a scoped service, so that {user} shares it with the scope's other services. Register it with the default lifetime."
                 );
             foreach (
                 var type in services.Select(static each => each.ServiceType).Where(typeof(TContext).IsAssignableTo)
@@ -31,7 +31,7 @@ internal static class ContextLifetime
             {
                 if (scope.ServiceProvider.GetService(type) is TContext second && second != context)
                     throw new InvalidOperationException(
-                        $"{type.Name} resolves to a second {name}, whose changes the inbox would not save. Register it with AddScoped<{type.Name}>(services => services.GetRequiredService<{name}>())."
+                        $"{type.Name} resolves to a second {name}, which {user} does not share. Register it with AddScoped<{type.Name}>(services => services.GetRequiredService<{name}>())."
                     );
             }
         }

@@ -1,0 +1,163 @@
+using System.Data.Common;
+using System.Runtime.CompilerServices;
+using System.Transactions;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using RaftLog.Client.Consuming;
+
+namespace RaftLog.Client.EntityFrameworkCore.Outbox;
+
+/// <summary>
+/// Passes the saves and transactions of each context to its <see cref="PendingRecords"/>, and signals their commits. A
+/// context finds its outbox through this interceptor. Thread-safe.
+/// </summary>
+internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions options)
+    : DbTransactionInterceptor,
+        ISaveChangesInterceptor
+{
+    private readonly ConditionalWeakTable<DbContext, PendingRecords> _pending = [];
+
+    internal OutboxWriter Writer => writer;
+
+    /// <summary>Set after a transaction with records has committed in this process.</summary>
+    internal AsyncSignal Commits { get; } = new();
+
+    public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
+    {
+        return RunAsync().GetAwaiter().GetResult();
+
+        // An async method keeps the mark of BeginSave from the application's flow.
+        async Task<InterceptionResult<int>> RunAsync() =>
+            await SavingChangesAsync(eventData, result).ConfigureAwait(false);
+    }
+
+    public ValueTask<InterceptionResult<int>> SavingChangesAsync(
+        DbContextEventData eventData,
+        InterceptionResult<int> result,
+        CancellationToken cancellationToken = default
+    )
+    {
+        PendingOf(eventData)?.BeginSave();
+        return (options.OnSaving, eventData.Context) is ({ } hook, { } context)
+            ? CallAsync(hook(context, cancellationToken))
+            : new(result);
+
+        async ValueTask<InterceptionResult<int>> CallAsync(ValueTask call)
+        {
+            await call.ConfigureAwait(false);
+            return result;
+        }
+    }
+
+    public int SavedChanges(SaveChangesCompletedEventData eventData, int result)
+    {
+        if ((eventData.Context?.Database, PendingOf(eventData)) is not ({ } database, { } pending))
+            return result;
+        pending.EndSave();
+        if (database.CurrentTransaction is not null || !pending.AwaitsCommit)
+            return result;
+        pending.AwaitsCommit = false;
+        if ((database.GetEnlistedTransaction() ?? Transaction.Current) is { } ambient)
+            ambient.TransactionCompleted += (_, _) => Commits.Set();
+        else
+            Commits.Set();
+        return result;
+    }
+
+    public ValueTask<int> SavedChangesAsync(
+        SaveChangesCompletedEventData eventData,
+        int result,
+        CancellationToken cancellationToken = default
+    ) => new(SavedChanges(eventData, result));
+
+    public void SaveChangesCanceled(DbContextEventData eventData) => PendingOf(eventData)?.FailSave();
+
+    public Task SaveChangesCanceledAsync(DbContextEventData eventData, CancellationToken cancellationToken = default) =>
+        Run(() => SaveChangesCanceled(eventData));
+
+    public override DbTransaction TransactionStarted(
+        DbConnection connection,
+        TransactionEndEventData eventData,
+        DbTransaction result
+    )
+    {
+        PendingOf(eventData)?.BeginTransaction(eventData.TransactionId);
+        return result;
+    }
+
+    public override ValueTask<DbTransaction> TransactionStartedAsync(
+        DbConnection connection,
+        TransactionEndEventData eventData,
+        DbTransaction result,
+        CancellationToken cancellationToken = default
+    ) => new(TransactionStarted(connection, eventData, result));
+
+    public override InterceptionResult TransactionCommitting(
+        DbTransaction transaction,
+        TransactionEventData eventData,
+        InterceptionResult result
+    )
+    {
+        PendingOf(eventData)?.CheckCommit(eventData.TransactionId);
+        return result;
+    }
+
+    public override ValueTask<InterceptionResult> TransactionCommittingAsync(
+        DbTransaction transaction,
+        TransactionEventData eventData,
+        InterceptionResult result,
+        CancellationToken cancellationToken = default
+    ) => new(TransactionCommitting(transaction, eventData, result));
+
+    public override void TransactionCommitted(DbTransaction transaction, TransactionEndEventData eventData)
+    {
+        if (PendingOf(eventData) is not { } pending)
+            return;
+        pending.Committed(eventData.TransactionId);
+        if (!pending.AwaitsCommit)
+            return;
+        pending.AwaitsCommit = pending.HasUnsaved;
+        Commits.Set();
+    }
+
+    public override Task TransactionCommittedAsync(
+        DbTransaction transaction,
+        TransactionEndEventData eventData,
+        CancellationToken cancellationToken = default
+    ) => Run(() => TransactionCommitted(transaction, eventData));
+
+    public override void CreatedSavepoint(DbTransaction transaction, TransactionEventData eventData) =>
+        PendingOf(eventData)?.CreatedSavepoint(eventData.TransactionId);
+
+    public override Task CreatedSavepointAsync(
+        DbTransaction transaction,
+        TransactionEventData eventData,
+        CancellationToken cancellationToken = default
+    ) => Run(() => CreatedSavepoint(transaction, eventData));
+
+    public override void RolledBackToSavepoint(DbTransaction transaction, TransactionEventData eventData) =>
+        PendingOf(eventData)?.RolledBackToSavepoint();
+
+    public override Task RolledBackToSavepointAsync(
+        DbTransaction transaction,
+        TransactionEventData eventData,
+        CancellationToken cancellationToken = default
+    ) => Run(() => RolledBackToSavepoint(transaction, eventData));
+
+    /// <exception cref="InvalidOperationException">The context has no outbox.</exception>
+    internal static OutboxInterceptor Of(DbContext context) =>
+        Interceptors.Find<OutboxInterceptor>(context)
+        ?? throw new InvalidOperationException(
+            $"This {context.GetType().Name} has no outbox. Call AddRaftLog().AddOutbox<{context.GetType().Name}>(), and get the context from dependency injection."
+        );
+
+    internal PendingRecords PendingOf(DbContext context) => _pending.GetValue(context, static each => new(each));
+
+    private static Task Run(Action action)
+    {
+        action();
+        return Task.CompletedTask;
+    }
+
+    private PendingRecords? PendingOf(DbContextEventData eventData) =>
+        eventData.Context is { } context ? PendingOf(context) : null;
+}

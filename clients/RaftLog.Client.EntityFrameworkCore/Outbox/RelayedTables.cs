@@ -1,0 +1,56 @@
+using System.Collections.Concurrent;
+
+namespace RaftLog.Client.EntityFrameworkCore.Outbox;
+
+/// <summary>
+/// Rejects a record for a table that no relay reads, such as a tenant's. Several connection strings can lead to one
+/// table, so the lease decides if they differ. Thread-safe.
+/// </summary>
+internal sealed class RelayedTables
+{
+    /// <summary>A connection string may contain a token that rotates.</summary>
+    private const int KnownMax = 1000;
+
+    private readonly ConcurrentDictionary<Location, bool> _known = new();
+    private readonly Database _database;
+
+    /// <param name="database">Creates the relay's contexts.</param>
+    /// <param name="relayContext">One of them.</param>
+    internal RelayedTables(Database database, DbContext relayContext) =>
+        (_database, _known[LocationOf(relayContext)]) = (database, true);
+
+    /// <exception cref="InvalidOperationException">No relay reads the context's table.</exception>
+    internal async ValueTask CheckAsync(DbContext context, CancellationToken ct)
+    {
+        var location = LocationOf(context);
+        if (_known.ContainsKey(location))
+            return;
+        if (!await IsRelayedAsync(context, location, ct).ConfigureAwait(false))
+            throw new InvalidOperationException(
+                $"No relay reads the table {location.Table} of this {_database.Name}, so the record would never be published. The relay uses the database and the schema that a context gets outside a request. Give all tenants one outbox with AddOutboxTables(schema), or run a relay for each database."
+            );
+        if (_known.Count >= KnownMax)
+            _known.Clear();
+        _known[location] = true;
+    }
+
+    private static Location LocationOf(DbContext context) =>
+        new(
+            context.Database.GetConnectionString(),
+            context.Set<Row>(OutboxTable.Name).EntityType.GetSchemaQualifiedTableName()
+        );
+
+    private async Task<bool> IsRelayedAsync(DbContext context, Location location, CancellationToken ct)
+    {
+        if (await _database.UseAsync(relay => Task.FromResult(LocationOf(relay))).ConfigureAwait(false) == location)
+            return true;
+        if (await RelayLease.ReadOutboxIdAsync(context, ct).ConfigureAwait(false) is not null)
+            return true;
+
+        // The first relay may not have started yet.
+        await _database.UseAsync(relay => RelayLease.CreateAsync(relay, [], ct)).ConfigureAwait(false);
+        return await RelayLease.ReadOutboxIdAsync(context, ct).ConfigureAwait(false) is not null;
+    }
+
+    private readonly record struct Location(string? ConnectionString, string? Table);
+}

@@ -1,0 +1,395 @@
+using System.Transactions;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage;
+using RaftLog.Client.EntityFrameworkCore;
+
+namespace RaftLog.Client.Tests.EntityFrameworkCore.Model;
+
+/// <summary>
+/// One seed's use of a context. Each unit of work writes its number into an account, and adds a record with that
+/// number. The application calls <c>KeepRecords</c> or <c>DiscardRecords</c> only after an exception has told it to.
+/// </summary>
+/// <param name="shop">The context.</param>
+/// <param name="faults">Its interceptors.</param>
+/// <param name="seed">Decides all steps.</param>
+/// <param name="firstId">The first of <see cref="IdsPerRun"/> numbers for accounts and units.</param>
+internal sealed class Application(Shop shop, Faults faults, int seed, long firstId)
+{
+    internal const int IdsPerRun = 1000;
+
+    private const int StepsMax = 14;
+
+    private readonly Random _random = new(seed);
+
+    /// <summary>The units that the application still wants, and whose records are not saved.</summary>
+    private readonly List<Unit> _wanted = [];
+    private long _nextId = firstId + 2;
+    private long? _savepoint;
+    private IDbContextTransaction? _transaction;
+
+    /// <summary>True from a failure or a rollback until a save has succeeded.</summary>
+    private bool _mayBeAmbiguous;
+
+    /// <summary>True if the context may track a record that the application no longer wants.</summary>
+    private bool _hasUnwantedRecord;
+
+    private enum Change
+    {
+        Insert,
+        Update,
+        Statement,
+    }
+
+    internal List<string> Steps { get; } = [];
+
+    /// <summary>True if a record was added after the last save, and outside a transaction that has ended.</summary>
+    internal bool HasForgottenRecord { get; private set; }
+
+    /// <summary>False if the context certainly has no unsaved record.</summary>
+    internal bool MayHaveRecords => _wanted.Count > 0 || _hasUnwantedRecord;
+
+    internal async Task RunAsync()
+    {
+        (faults.Next, var usesStrategy) = (Fault.None, _random.Next(3) == 0);
+        faults.Events.Clear();
+        shop.AddRange(new Account { Id = firstId }, new Account { Id = firstId + 1 });
+        await shop.SaveChangesAsync();
+
+        // A retrying strategy allows explicit transactions only inside its own delegate, where it does not nest.
+        await (
+            usesStrategy
+                ? RunStepsAsync(true)
+                : shop.Database.CreateExecutionStrategy().ExecuteAsync(() => RunStepsAsync(false))
+        );
+    }
+
+    private async Task RunStepsAsync(bool usesStrategy)
+    {
+        for (var steps = _random.Next(1, StepsMax); steps > 0; steps--)
+        {
+            await (
+                (_random.Next(20), _transaction) switch
+                {
+                    (< 7, _) => AddAsync(),
+                    (< 13, _) => SaveOrFailAsync(usesStrategy),
+                    (13, _) => ClearAsync(),
+                    (_, null) when usesStrategy => RetryTransactionAsync(),
+                    (14, null) when Scene.HasServer => UseScopeAsync(),
+                    (_, null) => BeginAsync(),
+                    (< 16, _) => CommitAsync(),
+                    (16, _) => RollBackAsync(),
+                    _ => UseSavepointAsync(),
+                }
+            );
+        }
+
+        if (_random.Next(3) > 0)
+            await SaveAsync();
+        if (_transaction is not null)
+            await (_random.Next(4) > 0 ? CommitAsync() : RollBackAsync());
+    }
+
+    private async Task AddAsync()
+    {
+        var unit = new Unit(_nextId++, (Change)_random.Next(_transaction is null ? 2 : 3));
+        var isEvent = unit.Change != Change.Statement && _random.Next(4) == 0;
+        Steps.Add($"add {unit}{(isEvent ? " as an event" : "")}");
+        _wanted.Add(unit);
+        await ApplyAsync(unit);
+        if (isEvent)
+            faults.Events.Enqueue(unit.Id);
+        else
+            await AddRecordAsync(unit);
+    }
+
+    private async Task ApplyAsync(Unit unit)
+    {
+        var entry = $"{unit.Id},";
+        if (unit.Change == Change.Insert)
+        {
+            shop.Add(new Account { Id = unit.Id, Entries = entry });
+        }
+        else if (unit.Change == Change.Update)
+        {
+            var account = await shop.Accounts.FindAsync(firstId);
+            (account!.Entries, account.Version) = (account.Entries + entry, Guid.NewGuid());
+        }
+        else
+        {
+            await shop
+                .Accounts.Where(each => each.Id == firstId + 1)
+                .ExecuteUpdateAsync(set => set.SetProperty(each => each.Entries, each => each.Entries + entry));
+        }
+    }
+
+    private async Task AddRecordAsync(Unit unit)
+    {
+        try
+        {
+            await Faults.AddRecordAsync(shop, unit.Id);
+            HasForgottenRecord = true;
+        }
+        catch (InvalidOperationException e)
+        {
+            await ResolveAsync(e);
+        }
+    }
+
+    private async Task SaveOrFailAsync(bool usesStrategy)
+    {
+        var fault = (Fault)_random.Next(5);
+        if (fault == Fault.Transient && !usesStrategy)
+            fault = Fault.Statement;
+        if (fault == Fault.None && _random.Next(2) == 0)
+        {
+            Steps.Add("another writer changes the account");
+            await shop
+                .Accounts.Where(each => each.Id == firstId)
+                .ExecuteUpdateAsync(static set => set.SetProperty(each => each.Version, Guid.NewGuid()));
+        }
+
+        if (await TrySaveAsync(fault) is not { } failure)
+            return;
+        if (failure is not DbUpdateConcurrencyException && _random.Next(3) == 0)
+        {
+            _mayBeAmbiguous = false; // A plain retry must work.
+            await SaveAsync();
+        }
+        else
+        {
+            await ReactAsync(static _ => true);
+        }
+    }
+
+    /// <summary>Saves without an injected fault, and repeats the updates after a conflict.</summary>
+    private async Task SaveAsync()
+    {
+        while (await TrySaveAsync(Fault.None) is { } failure)
+        {
+            Assert.IsType<DbUpdateConcurrencyException>(failure);
+            await WithdrawAsync(static unit => unit.Change == Change.Update, repeats: true);
+        }
+    }
+
+    private async Task<Exception?> TrySaveAsync(Fault fault)
+    {
+        // A synchronous save has no token, and reports no exception of an interceptor to anyone.
+        var isAsync = fault is Fault.Cancellation or Fault.Validation || _random.Next(3) > 0;
+        Steps.Add($"save{(isAsync ? "" : " synchronously")}, fault {fault}");
+        try
+        {
+            faults.Next = fault;
+            _ = isAsync ? await shop.SaveChangesAsync() : SaveSynchronously();
+            _wanted.Clear();
+            (_mayBeAmbiguous, _hasUnwantedRecord, HasForgottenRecord) = (false, false, false);
+            return null;
+        }
+        catch (InvalidOperationException e)
+        {
+            await ResolveAsync(e);
+            return await TrySaveAsync(fault);
+        }
+        catch (Exception e) when (e is DbUpdateException or OperationCanceledException or FormatException)
+        {
+            Steps.Add($"catch {e.GetType().Name}");
+            (_mayBeAmbiguous, HasForgottenRecord) = (true, false);
+            return e;
+        }
+        finally
+        {
+            faults.Next = Fault.None;
+        }
+    }
+
+    private int SaveSynchronously() => shop.SaveChanges();
+
+    /// <summary>Follows the advice of the outbox's exception, with what only the application knows.</summary>
+    private async Task ResolveAsync(InvalidOperationException error)
+    {
+        Assert.True(_mayBeAmbiguous, $"Nothing was ambiguous: {error}");
+        (var keeps, _hasUnwantedRecord) = (!_hasUnwantedRecord && _random.Next(2) == 0, false);
+        Steps.Add(keeps ? "keep the records" : "discard the records, and add the wanted ones");
+        _mayBeAmbiguous = false;
+        if (keeps)
+        {
+            shop.KeepRecords();
+            return;
+        }
+
+        shop.DiscardRecords();
+        await AddWantedRecordsAsync();
+    }
+
+    private async Task AddWantedRecordsAsync()
+    {
+        faults.Events.Clear();
+        HasForgottenRecord = _wanted.Count > 0;
+        foreach (var unit in _wanted)
+            await Faults.AddRecordAsync(shop, unit.Id);
+    }
+
+    /// <summary>
+    /// Handles a failure or a rollback: gives up some tracked changes, repeats them, or does nothing.
+    /// </summary>
+    private Task ReactAsync(Predicate<Unit> isAffected)
+    {
+        var change = (Change)_random.Next(3);
+        var isPartial = _wanted.Exists(unit => unit.Change == Change.Update && !isAffected(unit));
+        return change == Change.Statement || (change == Change.Update && isPartial)
+            ? Task.CompletedTask
+            : WithdrawAsync(unit => unit.Change == change && isAffected(unit), repeats: _random.Next(2) == 0);
+    }
+
+    private async Task WithdrawAsync(Predicate<Unit> selects, bool repeats)
+    {
+        var units = _wanted.FindAll(selects);
+        Steps.Add($"{(repeats ? "reload and repeat" : "withdraw")} {string.Join(", ", units)}");
+        foreach (var unit in units)
+        {
+            var entry = shop.Entry((await shop.Accounts.FindAsync(unit.Change == Change.Update ? firstId : unit.Id))!);
+            if (unit.Change == Change.Update)
+                await entry.ReloadAsync();
+            else
+                entry.State = EntityState.Detached;
+        }
+
+        Forget(selects);
+        foreach (var unit in repeats ? units : [])
+        {
+            _wanted.Add(unit);
+            await ApplyAsync(unit);
+            await AddRecordAsync(unit);
+        }
+    }
+
+    private void Forget(Predicate<Unit> selects)
+    {
+        _hasUnwantedRecord |= _wanted.RemoveAll(selects) > 0;
+        var events = faults.Events.Where(id => _wanted.Exists(unit => unit.Id == id)).ToList();
+        faults.Events.Clear();
+        events.ForEach(faults.Events.Enqueue);
+    }
+
+    private Task ClearAsync()
+    {
+        Steps.Add("clear");
+        shop.ChangeTracker.Clear();
+        Forget(static unit => unit.Change != Change.Statement);
+        (_mayBeAmbiguous, _hasUnwantedRecord) = (false, false);
+        return AddWantedRecordsAsync();
+    }
+
+    private async Task BeginAsync()
+    {
+        Steps.Add("begin");
+        _transaction = await shop.Database.BeginTransactionAsync();
+    }
+
+    private async Task CommitAsync()
+    {
+        Steps.Add("commit");
+        try
+        {
+            await _transaction!.CommitAsync();
+        }
+        catch (InvalidOperationException) when (MayHaveRecords)
+        {
+            await SaveAsync();
+            await _transaction!.CommitAsync();
+        }
+
+        await EndTransactionAsync();
+    }
+
+    private async Task RollBackAsync()
+    {
+        var isExplicit = _random.Next(2) == 0;
+        Steps.Add(isExplicit ? "roll back" : "dispose the transaction");
+        if (isExplicit)
+            await _transaction!.RollbackAsync();
+        await EndTransactionAsync();
+        await HandleRollbackAsync(static _ => true);
+    }
+
+    private async Task EndTransactionAsync()
+    {
+        await _transaction!.DisposeAsync();
+        (_transaction, _savepoint) = (null, null);
+    }
+
+    private Task HandleRollbackAsync(Predicate<Unit> isAffected)
+    {
+        (_mayBeAmbiguous, HasForgottenRecord) = (true, false);
+        Forget(unit => unit.Change == Change.Statement && isAffected(unit));
+        return ReactAsync(isAffected);
+    }
+
+    private async Task UseSavepointAsync()
+    {
+        if (_savepoint is { } first)
+        {
+            Steps.Add("roll back to the savepoint");
+            await _transaction!.RollbackToSavepointAsync("s");
+            await HandleRollbackAsync(unit => unit.Id >= first);
+            return;
+        }
+
+        // The rollback of a later save would separate a statement from its record.
+        if (_wanted.Exists(static unit => unit.Change == Change.Statement))
+            await SaveAsync();
+        Steps.Add("create a savepoint");
+        await _transaction!.CreateSavepointAsync("s");
+        _savepoint = _nextId;
+    }
+
+    /// <summary>
+    /// The strategy repeats a delegate that begins a transaction, and runs a statement with its record.
+    /// </summary>
+    private Task RetryTransactionAsync()
+    {
+        var (unit, attempts) = (new Unit(_nextId++, Change.Statement), 0);
+        return shop
+            .Database.CreateExecutionStrategy()
+            .ExecuteAsync(async () =>
+            {
+                await BeginAsync();
+                Steps.Add($"add {unit} in a strategy");
+                _wanted.Add(unit);
+                await ApplyAsync(unit);
+                await AddRecordAsync(unit);
+                if (++attempts > 1)
+                {
+                    await SaveAsync();
+                    await CommitAsync();
+                    return;
+                }
+
+                if (_random.Next(2) == 0)
+                    await TrySaveAsync(Fault.Statement);
+                await RollBackAsync();
+                throw new TimeoutException();
+            });
+    }
+
+    private async Task UseScopeAsync()
+    {
+        var (first, completes) = (_nextId, _random.Next(2) == 0);
+        using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+        {
+            Steps.Add($"begin a scope that {(completes ? "completes" : "fails")}");
+            await AddAsync();
+            if (_random.Next(2) == 0)
+                await SaveAsync();
+            if (completes)
+                scope.Complete();
+        }
+
+        if (!completes)
+            await HandleRollbackAsync(unit => unit.Id >= first);
+    }
+
+    private sealed record Unit(long Id, Change Change)
+    {
+        public override string ToString() => $"{Change} {Id % IdsPerRun}";
+    }
+}
