@@ -70,8 +70,8 @@ part_clients() {
   chaos "disposing .NET clients while brokers die" disposals --rounds 1000 --seed "$seed" --slack 3
   run "snippets of the manual" $programs/isolated "$snippets" run
   job=release run "samples" "${building[@]}" bash $programs/samples.sh "$broker"
-  tools=postgres run "the outbox and the inbox with PostgreSQL" bash $programs/outbox.sh "$broker" "$cli" 10000
-  job=release tools=postgres run "the outbox and the inbox, 50,000 transfers" bash $programs/outbox.sh "$broker" "$cli" 50000
+  tools="postgres mariadb" run "the outbox and the inbox with PostgreSQL and MariaDB" bash $programs/outbox.sh "$broker" "$cli" 10000
+  job=release tools="postgres mariadb" run "the outbox and the inbox, 50,000 transfers" bash $programs/outbox.sh "$broker" "$cli" 50000
   job=release run "Wolverine outbox" bash $programs/wolverine.sh "$broker"
   job=release run "packages for .NET 8" "${building[@]}" bash $programs/net8.sh
 }

@@ -49,6 +49,7 @@ install_tool() {
     azurite) npm_install --prefix "$cache/azurite" azurite@3.37.0 && PATH=$PATH:$cache/azurite/node_modules/.bin ;;
     arm64) apt_install qemu-user clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross ;;
     postgres) [ -d /usr/lib/postgresql ] || { conda_install postgres postgresql && PATH=$cache/postgres/bin:$PATH; } ;;
+    mariadb) apt_install mariadb-server ;;
     schema-clients) npm_install --prefix tests/system/interop/schemaregistry ;;
     pwsh) timeout 5m dotnet tool install PowerShell --version 7.6.10 --tool-path "$cache/pwsh" >/dev/null && PATH=$PATH:$cache/pwsh ;;
     *) abort "install_tool" "there is no tool '$1'" ;;

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Tests the outbox and the inbox with PostgreSQL. Two services of two instances each move transfers and their receipts,
+# Runs the tests of the outbox and the inbox with PostgreSQL and MariaDB.
+# With PostgreSQL, two services of two instances each move transfers and their receipts,
 # while instances, brokers and the database are killed or paused. A shorter run uses Apache Kafka.
 #   tests/system/programs/outbox.sh BROKER CLI [TRANSFERS]
 # The solution has to be built (`dotnet build -c Release`).
@@ -7,6 +8,7 @@ set -u
 broker=$(realpath "${1:?usage: outbox.sh BROKER CLI [TRANSFERS]}") cli=$(realpath "${2:?name the CLI: raftlog}") transfers=${3:-50000}
 . "$(dirname "$0")/../interop/kafka.sh"
 . "$(dirname "$0")/postgres.sh"
+. "$(dirname "$0")/mariadb.sh"
 cd "$work" || exit
 built() { echo "$repository/tests/$1/$2/bin/Release/net10.0/$2"; }
 instances=(payments-1 payments-2 ledger-1 ledger-2) accounts=100
@@ -92,7 +94,11 @@ move() {
 }
 
 require "PostgreSQL starts" start_postgres max_connections=200 idle_in_transaction_session_timeout=20s
-check "the package's tests pass with PostgreSQL" env RAFTLOG_POSTGRES="$postgres" "$(built server RaftLog.Client.Tests)" --filter-namespace '*.EntityFrameworkCore'
+package_tests=("$(built server RaftLog.Client.Tests)" --filter-namespace '*.EntityFrameworkCore*')
+check "the package's tests pass with PostgreSQL" env RAFTLOG_POSTGRES="$postgres" "${package_tests[@]}"
+require "MariaDB starts" start_mariadb
+check "the package's tests pass with MariaDB" env RAFTLOG_MARIADB="$mariadb" "${package_tests[@]}"
+stop mariadb
 
 plan_cluster --set topicDefaults.default.replication.factor=3
 require "the brokers start" start_nodes 1 2 3
