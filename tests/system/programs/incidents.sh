@@ -57,11 +57,11 @@ cure_dead_letters() { api groups/mailers/redrive -d '{}' | jq -e '.letters == 37
 cause_offline_partition() { raftlog topic create single -p 3 -r 1 && crash broker-3; }
 cure_offline_partition() { start_nodes 3 && raftlog topic delete single --yes; }
 
+# A rotation of the secret misses broker 3.
 cause_isolated_broker() {
-  stop broker-3 && echo another-secret-0123456789 >"$work/secret-3" && launch_node 3 &&
-    soon has_value 'raftlog_partitions_leader_unknown > bool 0' 1
+  echo another-secret-0123456789 | tee "$work/secret-1" >"$work/secret-2" && soon has_value 'raftlog_partitions_leader_unknown > bool 0' 1
 }
-cure_isolated_broker() { crash broker-3; cp "$work/secret-1" "$work/secret-3" && start_nodes 3; }
+cure_isolated_broker() { cp "$work/secret-1" "$work/secret-3" && raftlog cluster health --wait --timeout 60s; }
 
 is_firing() { has_value "count(ALERTS{alertname=\"RaftLog$1\",alertstate=\"firing\"}) > bool 0" 1; }
 is_clear() { has_value "absent(ALERTS{alertname=\"RaftLog$1\"})" 1; }
@@ -84,7 +84,7 @@ no_other_critical() {
 
 for id in 1 2 3; do echo shared-secret-0123456789 >"$work/secret-$id"; done
 cat >"$work/broker.yaml" <<END
-cluster: { electionTimeout: 2s, secretFile: "$work/secret-{node.id}" }
+cluster: { electionTimeout: 2s, secretOverlap: 5s, secretFile: "$work/secret-{node.id}" }
 listeners: [{ name: plain, address: 127.0.0.1 }]
 admin: { address: 127.0.0.1 }
 topicDefaults: { default.replication.factor: 3 }
