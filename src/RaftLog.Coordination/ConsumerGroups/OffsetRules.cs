@@ -221,9 +221,10 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     /// Appends tombstones for the offsets of deleted topics. A tombstone also deletes a partition's pending offsets, so
     /// none of the partition's offsets may belong to a recreated topic with the same name.
     /// </summary>
-    internal void DeleteOffsetsOfDeletedTopics()
+    /// <param name="before">The topics at the previous call; null for the first.</param>
+    internal void DeleteOffsetsOfDeletedTopics(TopicView? before)
     {
-        foreach (var key in context.Offsets.Groups.SelectMany(context.Offsets.KeysOf))
+        foreach (var key in context.Offsets.KeysIn(topic => before is null || !context.Topics.IsSameAs(before, topic)))
         {
             if (context.Offsets.AllOf(key).All(offset => MayForget(key.Topic, key.Partition, offset, nowMs: null)))
                 context.Decision.Append(new OffsetRecord(key.GroupId, key.Topic, key.Partition, null));

@@ -38,6 +38,12 @@ public sealed class TopicView
     internal bool HasAllTopicsOf(TopicView earlier) =>
         earlier == this || earlier._image.TopicsById.Keys.All(_image.TopicsById.ContainsKey);
 
+    /// <summary>True if both views have a topic of this name, with the same id and branches.</summary>
+    internal bool IsSameAs(TopicView earlier, string name) =>
+        TryGet(name, out var topic)
+        && earlier.TryGet(name, out var before)
+        && (topic.Id, topic.Branches) == (before.Id, before.Branches);
+
     /// <summary>True if a partition may have a branch that an earlier view lacks.</summary>
     internal bool HasBranchedSince(TopicView earlier) =>
         earlier != this

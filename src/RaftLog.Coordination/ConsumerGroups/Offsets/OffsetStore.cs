@@ -13,6 +13,7 @@ namespace RaftLog.Coordination.ConsumerGroups.Offsets;
 internal sealed class OffsetStore
 {
     private readonly Dictionary<string, GroupOffsets> _groups = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, HashSet<string>> _groupsByTopic = new(StringComparer.Ordinal);
     private readonly PendingOffsets _pending = new();
     private long _replayed;
     private long _electedPlace;
@@ -82,6 +83,16 @@ internal sealed class OffsetStore
     internal IEnumerable<OffsetKey> KeysOf(string groupId) =>
         Of(groupId).Select(row => new OffsetKey(groupId, row.Topic, row.Partition)).Union(_pending.KeysOf(groupId));
 
+    /// <summary>The keys of the committed and pending offsets in some topics. Other offsets are not visited.</summary>
+    internal IEnumerable<OffsetKey> KeysIn(Func<string, bool> isTopicWanted) =>
+        (
+            from topic in _groupsByTopic
+            where isTopicWanted(topic.Key)
+            from groupId in topic.Value
+            from partition in _groups[groupId][topic.Key].Keys.Order()
+            select new OffsetKey(groupId, topic.Key, partition)
+        ).Union(_pending.Groups.SelectMany(_pending.KeysOf).Where(key => isTopicWanted(key.Topic)));
+
     /// <summary>
     /// The offsets that a tombstone for the key would delete: the committed offset and any pending offsets.
     /// </summary>
@@ -144,7 +155,13 @@ internal sealed class OffsetStore
             _groups.Add(key.GroupId, topics = []);
         topics.CommittedAtMs = Math.Max(topics.CommittedAtMs, stored.Committed.CommittedAtMs);
         if (!topics.TryGetValue(key.Topic, out var rows))
+        {
             topics.Add(key.Topic, rows = []);
+            if (!_groupsByTopic.TryGetValue(key.Topic, out var groups))
+                _groupsByTopic.Add(key.Topic, groups = new(StringComparer.Ordinal));
+            groups.Add(key.GroupId);
+        }
+
         if (!rows.ContainsKey(key.Partition))
             Count++;
         rows[key.Partition] = stored;
@@ -162,6 +179,8 @@ internal sealed class OffsetStore
         if (rows.Count > 0)
             return;
         topics.Remove(topic);
+        if (_groupsByTopic[topic].Remove(groupId) && _groupsByTopic[topic].Count == 0)
+            _groupsByTopic.Remove(topic);
         if (topics.Count == 0)
             _groups.Remove(groupId);
     }
