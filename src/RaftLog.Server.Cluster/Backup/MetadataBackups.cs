@@ -15,6 +15,9 @@ internal sealed class MetadataBackups(ObjectStoreClient store, ConfigLookup conf
     /// <summary>The number of copies that are always kept, in case the newest is corrupt.</summary>
     private const int CopiesKept = 2;
 
+    /// <summary>The copies that <see cref="DeleteOldAsync"/> has decided to keep, and need not download again.</summary>
+    private readonly HashSet<string> _needed = new(StringComparer.Ordinal);
+
     internal long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>True if the text can be a backup id, and so is safe in a key.</summary>
@@ -84,23 +87,31 @@ internal sealed class MetadataBackups(ObjectStoreClient store, ConfigLookup conf
         var (expired, old) = (CountOlderThan(longDelay), CountOlderThan(delay));
         foreach (var copy in copies[..Math.Min(expired, old)])
             await store.DeleteAsync(FolderOf(id) + copy.Name);
-        if (expired >= old)
-            return;
-
-        // An unreadable copy is null. It may be needed, and so may its neighbours.
-        (MetadataImage? earlier, var current) = (MetadataImage.Empty, await ReadImageAsync(expired));
-        for (var index = expired; index < old; index++)
+        _needed.IntersectWith(copies.Select(static copy => copy.Name));
+        Dictionary<int, MetadataImage?> images = new() { [expired - 1] = MetadataImage.Empty };
+        for (var index = expired; index < old; images.Remove(index++ - 1))
         {
-            var later = await ReadImageAsync(index + 1);
-            if (earlier is not null && current is not null && later is not null && IsRedundant(earlier, current, later))
+            // An unreadable copy is null. It may be needed, and so may its neighbours.
+            if (
+                _needed.Contains(copies[index].Name)
+                || await ReadImageAsync(index - 1) is not { } earlier
+                || await ReadImageAsync(index) is not { } current
+                || await ReadImageAsync(index + 1) is not { } later
+            )
+                continue;
+            if (IsRedundant(earlier, current, later))
                 await store.DeleteAsync(FolderOf(id) + copies[index].Name);
-            (earlier, current) = (current, later);
+            else
+                _needed.Add(copies[index].Name);
         }
 
         int CountOlderThan(TimeSpan age) =>
             copies.SkipLast(CopiesKept).TakeWhile(copy => NowMs - TimeOf(copy) > age.TotalMilliseconds).Count();
 
-        async Task<MetadataImage?> ReadImageAsync(int index) => (await TryReadAsync(id, copies[index], []))?.Image;
+        async Task<MetadataImage?> ReadImageAsync(int index) =>
+            images.TryGetValue(index, out var image)
+                ? image
+                : images[index] = (await TryReadAsync(id, copies[index], []))?.Image;
     }
 
     private static bool IsRedundant(MetadataImage earlier, MetadataImage copy, MetadataImage later) =>

@@ -11,6 +11,7 @@ internal static class OrphanFiles
     internal static bool Delete(SegmentFiles files, IReadOnlyList<string> names, List<Segment> segments)
     {
         var deleted = false;
+        var firstIndexes = segments.Select(static segment => segment.FirstIndex).ToHashSet();
         foreach (var name in names)
         {
             var belongsToSegment =
@@ -19,7 +20,7 @@ internal static class OrphanFiles
                 || SegmentNames.TryParse(name, SegmentNames.TimeIndexSuffix, out first)
                 || SegmentNames.TryParse(name, SegmentNames.LogSuffix + FailedSync.Suffix, out first);
             var isOrphan = belongsToSegment
-                ? !segments.Exists(segment => segment.FirstIndex == first)
+                ? !firstIndexes.Contains(first)
                 : name.EndsWith(SegmentNames.TemporarySuffix, StringComparison.Ordinal);
             if (!isOrphan)
                 continue;

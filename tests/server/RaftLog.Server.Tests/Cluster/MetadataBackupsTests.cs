@@ -51,11 +51,12 @@ public sealed class MetadataBackupsTests
     }
 
     [Fact]
-    public async Task The_first_and_the_last_copy_with_the_same_configs_stay()
+    public async Task The_first_and_the_last_copy_with_the_same_configs_stay_and_are_downloaded_once()
     {
         var (time, cancel) = (new FakeTimeProvider(), TestContext.Current.CancellationToken);
         var cluster = new TestClusterMetadata(Guid.NewGuid(), StaticConfigs.Empty, static (_, _) => { });
-        var store = new ObjectStoreClient(new MemoryObjectStore(), Hour, time, NullLogger.Instance, cancel);
+        var bucket = new MemoryObjectStore();
+        var store = new ObjectStoreClient(bucket, Hour, time, NullLogger.Instance, cancel);
         var backups = new MetadataBackups(store, cluster.Configs, time);
         cluster.CreateOn("orders", [1]);
         foreach (var (index, retentionMs) in "1112221111".Index())
@@ -68,7 +69,11 @@ public sealed class MetadataBackupsTests
         }
 
         await backups.DeleteOldAsync("backup", delay: Hour, longDelay: TimeSpan.MaxValue);
+        var reads = 0;
+        bucket.CorruptsRead = () => ++reads < 0;
+        await backups.DeleteOldAsync("backup", delay: Hour, longDelay: TimeSpan.MaxValue);
 
+        Assert.Equal(0, reads);
         var newestFirst = await backups.ReadAllAsync("backup", []).ToListAsync(cancel);
         Assert.Equal([9, 8, 6, 5, 3, 2], newestFirst.Select(static copy => copy.TimeMs));
     }
