@@ -162,6 +162,9 @@ public static class ClusterFeatures
     /// <summary>The first format level whose metadata has the newest schema ids (ADR 0044).</summary>
     public const int RecentSchemaIdsLevel = 11;
 
+    /// <summary>The first format level at which a share group can have its own expiry (ADR 0034).</summary>
+    public const int ShareExpiryLevel = 11;
+
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =
     [

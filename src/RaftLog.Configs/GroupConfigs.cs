@@ -27,6 +27,12 @@ public static class GroupConfigs
     /// <summary>Decides whether a share group gets the records of aborted transactions.</summary>
     public const string ShareIsolationLevel = "share.isolation.level";
 
+    /// <summary><c>raftlog.share.expiry.ms</c></summary>
+    public const string ShareExpiryMs = "raftlog.share.expiry.ms";
+
+    /// <summary><c>raftlog.share.expiry.policy</c></summary>
+    public const string ShareExpiryPolicy = "raftlog.share.expiry.policy";
+
     internal const string ConsumerHeartbeatIntervalMs = "consumer.heartbeat.interval.ms";
     internal const string ConsumerSessionTimeoutMs = "consumer.session.timeout.ms";
     internal const string ShareHeartbeatIntervalMs = "share.heartbeat.interval.ms";
@@ -42,6 +48,8 @@ public static class GroupConfigs
     public static ConfigRegistry Registry { get; } =
         new([
             .. Inherited().Select(static definition => definition.From($"group.{definition.Name}")),
+            .. Expiry()
+                .Select(static definition => definition.From(definition.Name).Since(ClusterFeatures.ShareExpiryLevel)),
             Text(
                     ShareAutoOffsetReset,
                     "latest",
@@ -84,6 +92,24 @@ public static class GroupConfigs
     /// </summary>
     internal static string BoundOf(string name, string minOrMax) =>
         $"group.{name.Insert(name.IndexOf('.'), $".{minOrMax}")}";
+
+    /// <summary>The configs whose default is the broker config with the same name.</summary>
+    internal static ConfigDefinition[] Expiry() =>
+        [
+            Long(
+                ShareExpiryMs,
+                -1,
+                "The time without members after which a share group is deleted; -1 for never. RaftLog only.",
+                -1
+            ),
+            Text(
+                ShareExpiryPolicy,
+                "finished",
+                "Whether a share group expires only when it has finished all records, or always. RaftLog only.",
+                "finished",
+                "always"
+            ),
+        ];
 
     /// <summary>The configs whose default is the broker config with the prefix <c>group.</c>.</summary>
     private static ConfigDefinition[] Inherited() =>

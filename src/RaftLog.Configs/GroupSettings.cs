@@ -31,7 +31,10 @@ public sealed class GroupSettings
         ];
         DeadLetterTopic = Text(GroupConfigs.DeadLetterTopic);
         CopiesDeadLetters = bool.Parse(Text(GroupConfigs.DeadLetterCopyEnable));
+        ExpiryMs = long.Parse(OwnOrBrokers(GroupConfigs.ShareExpiryMs), CultureInfo.InvariantCulture);
+        ExpiresUnfinished = OwnOrBrokers(GroupConfigs.ShareExpiryPolicy) == "always";
 
+        string OwnOrBrokers(string name) => (own.GetValueOrDefault(name) ?? brokerValue(name) ?? "").Trim();
         int? Override(string name) => own.TryGetValue(name, out var value) ? ParseInt(value) : null;
         int Inherited(string name) => Override(name) ?? ParseInt(brokerValue($"group.{name}"));
         string Text(string name) =>
@@ -70,6 +73,12 @@ public sealed class GroupSettings
 
     /// <summary><c>errors.deadletterqueue.copy.record.enable</c></summary>
     public bool CopiesDeadLetters { get; }
+
+    /// <summary><c>raftlog.share.expiry.ms</c>; negative for never.</summary>
+    public long ExpiryMs { get; }
+
+    /// <summary>True if <c>raftlog.share.expiry.policy</c> is <c>always</c>.</summary>
+    public bool ExpiresUnfinished { get; }
 
     /// <summary>The settings if no config is set anywhere.</summary>
     public static GroupSettings Default { get; } =

@@ -25,6 +25,7 @@ public static class ShareConfigs
             .. DefaultAndBounds(GroupConfigs.ShareLockDurationMs, 15_000, 60_000),
             .. DefaultAndBounds(GroupConfigs.ShareDeliveryCountLimit, 2, 10),
             .. DefaultAndBounds(GroupConfigs.ShareRecordLocksMax, 100, 4000),
+            .. GroupConfigs.Expiry(),
             Int(MembersMax, 200, "The maximum number of members of a share group.", 1, 1000),
             Int(SessionsMax, 2000, "The maximum number of share sessions on a broker.", 1),
             Int(

@@ -30,6 +30,7 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
                     or ProblemCodes.Clock
                     or ProblemCodes.RackMajority
                     or ProblemCodes.MirrorFails
+                    or ProblemCodes.ShareGroupLimit
                     or ProblemCodes.DefaultsDiffer
                 )
         );

@@ -34,6 +34,7 @@ internal sealed class QueueDescribe : Verb
         );
         var row = new Row { { "group", group.GroupId }, { "state", group.State } }.WithCounts([.. offsets.Values]);
         await row.WithDeadLettersAsync(run, admin, group.GroupId);
+        row.Add("unusedSince", group.UnusedSince);
         row.Add("members", Cell.Table(members));
         row.Add("partitions", Cell.Table(partitions));
         run.Output.Item("Queue", row);

@@ -5,17 +5,37 @@ namespace RaftLog.Cli.Queues;
 /// <summary><c>raftlog queue list</c></summary>
 internal sealed class QueueList : Verb
 {
+    private readonly Option<TimeSpan?> _unusedFor = Values.Duration(
+        "--unused-for",
+        "List only the groups that have had no members for this long, for example 7d."
+    );
+
     public QueueList()
-        : base("list", "List the share groups and their unfinished records.", "raftlog queue list") =>
+        : base(
+            "list",
+            "List the share groups and their unfinished records.",
+            "raftlog queue list",
+            "raftlog queue list --unused-for 7d"
+        )
+    {
         Aliases.Add("ls");
+        Add(_unusedFor);
+    }
 
     internal override async Task RunAsync(Invocation run)
     {
         var admin = await run.ConnectAdminAsync();
+        var unusedFor = run.Get(_unusedFor);
+        var visibility = unusedFor is null ? ColumnVisibility.Wide : ColumnVisibility.Always;
         List<Row> rows = [];
         var groups = await ClusterQueries.ListGroupsAsync(run, admin);
         foreach (var group in groups.Where(static group => group.Type == "share"))
         {
+            var described = await BestEffortQuery.RunAsync(run, $"group {group.GroupId}", ct =>
+                admin.DescribeGroupAsync(group.GroupId, ct)
+            );
+            if (unusedFor is not null && !(DateTimeOffset.UtcNow - described?.UnusedSince >= unusedFor))
+                continue;
             var offsets = await BestEffortQuery.RunAsync(run, $"the offsets of group {group.GroupId}", ct =>
                 ShareGroups.ListOffsetsAsync(run, admin, group.GroupId, ct)
             );
@@ -29,8 +49,15 @@ internal sealed class QueueList : Verb
                 }.WithCounts([.. (offsets ?? []).Values])
             );
             await rows[^1].WithDeadLettersAsync(run, admin, group.GroupId);
+            rows[^1].Add("unusedSince", described?.UnusedSince, visibility);
         }
 
-        run.Output.List("QueueList", rows, "There are no share groups that you are authorized to describe.");
+        run.Output.List(
+            "QueueList",
+            rows,
+            unusedFor is null
+                ? "There are no share groups that you are authorized to describe."
+                : "No share group is known to have been unused for that long."
+        );
     }
 }

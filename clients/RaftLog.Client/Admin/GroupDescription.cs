@@ -14,6 +14,9 @@ public sealed record GroupDescription
     /// </summary>
     public bool IsShareGroup { get; init; }
 
+    /// <summary>The time since which a share group has had no members and no reset. Only RaftLog reports it.</summary>
+    public DateTimeOffset? UnusedSince { get; init; }
+
     /// <summary>The name of the partition assignor; empty if the group has no members.</summary>
     public string Assignor { get; init; } = "";
 

@@ -28,6 +28,8 @@ internal sealed class ShareAdmin(ClientCore client, AdminCalls calls)
                 GroupId = groupId,
                 IsShareGroup = true,
                 State = group.GroupState,
+                UnusedSince =
+                    group.UnusedSinceMs < 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(group.UnusedSinceMs),
                 Assignor = group.AssignorName,
                 Members = group.Members.ConvertAll(MemberOf),
             };

@@ -253,6 +253,13 @@ internal static class HealthRules
                 "raftlog mirror status",
                 id
             ),
+            { Name: "shareGroups" } => new(
+                Severity.Warning,
+                ProblemCodes.ShareGroupLimit,
+                $"On broker {id}, {check.Detail}. At the limit, new groups cannot read the partition.",
+                $"Delete unused groups, or set {GroupConfigs.ShareExpiryMs}. To list them: raftlog queue list --unused-for 7d",
+                id
+            ),
             { Name: "clock" } => UnreliableClock(id, $"Broker {id} reports an unreliable clock: {check.Detail}."),
             _ => null,
         };

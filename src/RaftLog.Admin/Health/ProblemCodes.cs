@@ -27,6 +27,7 @@ internal static class ProblemCodes
     internal const string RackMajority = "rackMajority";
     internal const string RackShortage = "rackShortage";
     internal const string ReplicasUnsound = "replicasUnsound";
+    internal const string ShareGroupLimit = "shareGroupLimit";
     internal const string SlowDisk = "slowDisk";
     internal const string SlowNetwork = "slowNetwork";
     internal const string Stalled = "stalled";

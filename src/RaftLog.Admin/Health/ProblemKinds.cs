@@ -25,6 +25,7 @@ internal static class ProblemKinds
         (ProblemCodes.MirrorFails, "A mirror has errors"),
         (ProblemCodes.DiskNearlyFull, "Disk nearly full"),
         (ProblemCodes.DiskLow, "Low on disk space"),
+        (ProblemCodes.ShareGroupLimit, "A partition is near its limit of share groups"),
         (ProblemCodes.DefaultsDiffer, "The brokers have different topic defaults"),
         (ProblemCodes.Clock, "Unreliable clock"),
         (ProblemCodes.RackMajority, "One rack holds a majority of votes"),

@@ -151,7 +151,7 @@ public sealed class GroupMachine
                 ReplayConsumer(record, timestampMs);
                 break;
             case ShareRecord share:
-                Shares.Replay(share);
+                Shares.Replay(share, timestampMs);
                 break;
             default:
                 throw new InvariantBrokenException($"A record of kind {record?.GetType().Name} cannot be replayed.");
@@ -488,7 +488,7 @@ public sealed class GroupMachine
         _context.Branches.IsDue |= before is null && OffsetsCount > 0;
         if (GroupsCount > 0 && (before is null || !Topics.HasAllTopicsOf(before) || Topics.HasBranchedSince(before)))
         {
-            _offsets.DeleteOffsetsOfDeletedTopics();
+            _offsets.DeleteOffsetsOfDeletedTopics(before);
             foreach (var group in _context.Groups.Values.OfType<ShareGroup>())
                 Shares.FollowTopics(group, nowMs: null);
         }
@@ -508,7 +508,7 @@ public sealed class GroupMachine
         }
         else if (_toExpire.TryDequeue(out var groupId))
         {
-            // Share groups never expire, because that would orphan their delivery state.
+            // Share groups expire through ShareGroups.DecideExpired, which does not orphan their delivery state.
             if (_context.Find<ShareGroup>(groupId) is { } shareGroup)
                 Shares.FollowTopics(shareGroup, now.UptimeMs);
             else if (now.IsDateTrusted && _context.TryFind(groupId, out var group))

@@ -1,5 +1,6 @@
 using RaftLog.PeerProtocol;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Shares.Delivery;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.Observability;
@@ -67,6 +68,7 @@ internal sealed class BrokerHealth : IBrokerHealth, IRestartPermission
             // block an orchestrator forever.
             .. OptionalChecks(replicaHealth, isFull: !node.Host.AcceptsProduces),
             Clock(node, member),
+            .. ShareGroups(node),
             .. node.ExpiredCertificates is [_, ..] expired ? (HealthCheck[])[Certificates(expired)] : [],
         ];
     }
@@ -106,6 +108,21 @@ internal sealed class BrokerHealth : IBrokerHealth, IRestartPermission
             ? []
             : [new HealthCheck("tiering", problem is null, problem ?? "uploads are on time", IsRequired: false)];
     }
+
+    /// <summary>A broker has this check only while it leads a partition that is near its limit of share groups.</summary>
+    private static HealthCheck[] ShareGroups(BrokerNode node) =>
+        node.Host.Partitions.MaxBy(static partition => partition.Shares.GroupsCount)
+            is { Shares.GroupsCount: >= PartitionShares.GroupsMax * 4 / 5 and var count } fullest
+            ?
+            [
+                new(
+                    "shareGroups",
+                    false,
+                    $"{fullest.Name} has {count} of at most {PartitionShares.GroupsMax} share groups",
+                    IsRequired: false
+                ),
+            ]
+            : [];
 
     /// <summary>Checks that need an operator's attention but do not affect readiness.</summary>
     private static IEnumerable<HealthCheck> OptionalChecks(ReplicaHealthSnapshot replicaHealth, bool isFull)

@@ -84,4 +84,11 @@ internal static partial class GroupLog
         "Group {Group}: offset commit for {Partition} rejected, because client {ClientId} may have its position from before a restore or an unclean election. If this repeats, restart that client, or set the offset with 'raftlog group seek'"
     )]
     internal static partial void CommitFenced(ILogger logger, string group, TopicPartition partition, string clientId);
+
+    [LoggerMessage(
+        4233,
+        LogLevel.Information,
+        "Share group {Group} deleted with {Unfinished} unfinished records, because it has had no members for raftlog.share.expiry.ms"
+    )]
+    internal static partial void ShareGroupExpired(ILogger logger, string group, long unfinished);
 }

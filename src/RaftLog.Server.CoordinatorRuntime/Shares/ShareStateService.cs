@@ -125,10 +125,7 @@ internal sealed class ShareStateService
     {
         if (group.Error != ErrorCode.None)
             return group;
-        var image = _services.Cluster.Image;
-        var partitions = (topics ?? group.Topics.Keys).SelectMany(id =>
-            image.TryGetTopic(id, out var topic) ? topic.Partitions.Select(p => (topic.GroupOf(p.Index), Deletion)) : []
-        );
+        var partitions = PartitionsOf(topics ?? group.Topics.Keys).Select(static id => (id, Deletion));
         if (
             Array.Find(await ResetAsync(groupId, partitions), static row => row.ErrorCode != ErrorCode.None) is
             { } failed
@@ -142,12 +139,21 @@ internal sealed class ShareStateService
         );
     }
 
+    /// <summary>Lists the partitions of those topics that still exist.</summary>
+    internal IEnumerable<RaftGroupId> PartitionsOf(IEnumerable<Guid> topicIds)
+    {
+        var image = _services.Cluster.Image;
+        return topicIds.SelectMany(id =>
+            image.TryGetTopic(id, out var topic) ? topic.Partitions.Select(p => topic.GroupOf(p.Index)) : []
+        );
+    }
+
+    internal GroupSettings SettingsOf(string groupId) =>
+        _services.Cluster.Configs.GroupSettings(_services.Cluster.Image, groupId);
+
     private static ShareStateCall.Row RowOf(RaftGroupId id) => new() { TopicId = id.TopicId, Partition = id.Partition };
 
     private NodeId LeaderOf(RaftGroupId id) => _leadership.Of(_services.Cluster.Image, id).Leader;
-
-    private GroupSettings SettingsOf(string groupId) =>
-        _services.Cluster.Configs.GroupSettings(_services.Cluster.Image, groupId);
 
     /// <summary>Runs on the coordinator.</summary>
     private async Task<StateRow[]> FindStartsAsync(ShareStateCall call)

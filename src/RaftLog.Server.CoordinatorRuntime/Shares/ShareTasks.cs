@@ -23,23 +23,37 @@ internal static class ShareTasks
         this GroupCoordinator groups,
         string groupId,
         Func<ShareGroups, GroupCaller, GroupDecision> decide
+    ) =>
+        DecideAsync<ShareGroupView>(
+            call => groups.Post(groupId, call),
+            (shares, caller, _) => decide(shares, caller),
+            static error => new(error)
+        );
+
+    /// <summary>Runs a decision on the shard to which <paramref name="post"/> passes it.</summary>
+    internal static Task<T> DecideAsync<T>(
+        Action<ShardCall> post,
+        Func<ShareGroups, GroupCaller, DecisionTime, GroupDecision> decide,
+        Func<ErrorCode, T> failed
     )
     {
-        var call = new ViewCall(decide);
-        groups.Post(groupId, call);
+        var call = new ShareCall<T>(decide, failed);
+        post(call);
         return call.Completion.Task;
     }
 
-    private sealed class ViewCall(Func<ShareGroups, GroupCaller, GroupDecision> decide) : GroupCall
+    private sealed class ShareCall<T>(
+        Func<ShareGroups, GroupCaller, DecisionTime, GroupDecision> decide,
+        Func<ErrorCode, T> failed
+    ) : GroupCall
     {
-        internal TaskCompletionSource<ShareGroupView> Completion { get; } =
-            new(TaskCreationOptions.RunContinuationsAsynchronously);
+        internal TaskCompletionSource<T> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
-            decide(machine.Shares, new GroupCaller(this, 0, "", ""));
+            decide(machine.Shares, new GroupCaller(this, 0, "", ""), now);
 
-        internal override void Respond(object response) => Completion.TrySetResult((ShareGroupView)response);
+        internal override void Respond(object response) => Completion.TrySetResult((T)response);
 
-        internal override void Fail(ErrorCode error) => Completion.TrySetResult(new ShareGroupView(error));
+        internal override void Fail(ErrorCode error) => Completion.TrySetResult(failed(error));
     }
 }

@@ -1,6 +1,4 @@
 using RaftLog.Configs;
-using RaftLog.Coordination;
-using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Share;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
@@ -97,29 +95,17 @@ internal sealed class SubscriptionLookup(
     {
         var shards = await Task.WhenAll(
             call.Rows.Select(row =>
-            {
-                var list = new ListCall();
-                groups.Post(new RaftGroupId(row.TopicId, row.Partition), list);
-                return list.Completion.Task;
-            })
+                ShareTasks.DecideAsync<ShareSubscriptions>(
+                    list => groups.Post(new RaftGroupId(row.TopicId, row.Partition), list),
+                    static (shares, caller, _) => shares.DecideSubscriptions(caller),
+                    static _ => new()
+                )
+            )
         );
         return new()
         {
             IsComplete = Array.TrueForAll(shards, static shard => shard.IsComplete),
             Rows = [.. shards.SelectMany(static shard => shard.Rows)],
         };
-    }
-
-    private sealed class ListCall : GroupCall
-    {
-        internal TaskCompletionSource<ShareSubscriptions> Completion { get; } =
-            new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
-            machine.Shares.DecideSubscriptions(new GroupCaller(this, 0, "", ""));
-
-        internal override void Respond(object response) => Completion.TrySetResult((ShareSubscriptions)response);
-
-        internal override void Fail(ErrorCode error) => Completion.TrySetResult(new());
     }
 }

@@ -46,6 +46,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     private ApiServices? _apiServices;
     private IAuthorizer? _authorizer;
     private GroupCoordinator? _groups;
+    private ShareExpiry? _shareExpiry;
     private TransactionService? _transactions;
     private DeadlineWheel? _groupDeadlines;
     private RegistryService? _schemas;
@@ -111,6 +112,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         member.Backup?.Transactions = _transactions.Reconciler;
         var shares = new ShareStateService(coordinators, _groups, node.Host.SuspectLocks, node.PeerCalls, node.Time);
         shares.Register(node.Calls);
+        _shareExpiry = new ShareExpiry(coordinators, _groups, shares);
         metrics.Shares.ReadFrom(() => ShareSamples.Of(node.Partitions, node.Calendar.GetUtcNow()));
         var groupSource = ServeLags(node, member.Metadata, highWatermarks, _groups);
         metrics.Groups.ReadLagsFrom(groupSource);
@@ -188,6 +190,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             await _mirrors.DisposeAsync();
         _schemas?.Dispose();
         _transactions?.Dispose();
+        _shareExpiry?.Dispose();
         _groups?.Dispose();
         _groupDeadlines?.Dispose();
     }

@@ -87,6 +87,26 @@ public class QueueTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Unused_queues_are_listed_by_the_time_without_members()
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders");
+        await scene.DoAsync("produce orders", "job\n");
+
+        Assert.True(await IsListedAsync("1ms"));
+        Assert.False(await IsListedAsync("1h"));
+        await using var consumer = ConsumerOf(scene);
+        await consumer.ReadAsync(Ct).FirstAsync(Ct);
+        Assert.False(await IsListedAsync("1ms"));
+
+        async Task<bool> IsListedAsync(string time) =>
+            (await scene.DoAsync($"queue list --unused-for {time}")).Rows.Any(static row =>
+                row.StartsWith("mailers Empty orders", StringComparison.Ordinal)
+                || row.StartsWith("mailers Stable orders", StringComparison.Ordinal)
+            );
+    }
+
+    [Fact]
     public async Task Group_verbs_reset_and_delete_a_queue_and_creating_it_again_keeps_its_progress()
     {
         var scene = await CliScenario.SetAsync(live);

@@ -29,6 +29,9 @@ internal sealed class ShareGroup(string id) : Group(id)
 
     internal ShareGroupMetadataValue Metadata { get; private set; } = new();
 
+    /// <summary>The time of the last change of the members, or of the last reset.</summary>
+    internal long ChangedAtMs { get; set; }
+
     /// <summary>The members, ordered by id.</summary>
     internal IReadOnlyDictionary<string, ShareGroupMemberMetadataValue> Members => _members;
 

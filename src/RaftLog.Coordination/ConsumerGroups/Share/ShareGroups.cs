@@ -65,6 +65,18 @@ public sealed class ShareGroups
             });
 
     /// <summary>
+    /// Responds with a <see cref="ShareGroupView"/> by group id, for each group that has had no members for its
+    /// <c>raftlog.share.expiry.ms</c>. The caller deletes them, because the partitions have their state.
+    /// </summary>
+    public GroupDecision DecideExpired(in GroupCaller caller, DecisionTime now) =>
+        Decide(caller, () =>
+            _context
+                .Groups.Values.OfType<ShareGroup>()
+                .Where(group => now.IsDateTrusted && CheckExpiry(group, now.UnixMs))
+                .ToDictionary(static group => group.Id, group => ViewOf(group.Id, requiresEmpty: true))
+        );
+
+    /// <summary>
     /// Prepares an offset reset: creates the group if needed, and records the topics. Responds with a
     /// <see cref="ShareGroupView"/>.
     /// </summary>
@@ -178,13 +190,16 @@ public sealed class ShareGroups
             group.Write(_context.Decision, new ShareTopicsRecord(group.Id, new() { InitializedTopics = topics }));
     }
 
-    internal void Replay(ShareRecord record)
+    internal void Replay(ShareRecord record, long timestampMs)
     {
         var group = _context.Find<ShareGroup>(record.GroupId);
         if (group is null && !record.IsTombstone)
             _context.Groups[record.GroupId] = group = new ShareGroup(record.GroupId);
         group?.Replay(record);
-        if (group is not null && record is ShareGroupRecord { IsTombstone: true })
+        if (group is null || record is not ShareGroupRecord)
+            return;
+        group.ChangedAtMs = timestampMs;
+        if (record.IsTombstone)
             _context.Groups.Remove(group.Id);
     }
 
@@ -199,6 +214,21 @@ public sealed class ShareGroups
 
     private static long BranchChecksumOf(TopicImage topic) =>
         topic.Branches.Values.Aggregate(0L, static (sum, branch) => unchecked(sum + branch.Checksum));
+
+    /// <summary>
+    /// True if the group has expired. A group cannot have members on a standby, or while its topic awaits a restore.
+    /// Such a group is renewed instead, so that half of its time is left when the topic becomes usable.
+    /// </summary>
+    private bool CheckExpiry(ShareGroup group, long unixMs)
+    {
+        var (expiryMs, unusedMs) = (_context.SettingsOf(group.Id).ExpiryMs, unixMs - group.ChangedAtMs);
+        if (!group.IsEmpty || expiryMs < 0 || unusedMs < expiryMs / 2)
+            return false;
+        if (group.Topics.All(stored => _context.Topics.TryGet(stored.TopicId, out var topic) && topic.Mirror is null))
+            return unusedMs >= expiryMs;
+        group.Write(_context.Decision, new ShareGroupRecord(group.Id, group.Metadata));
+        return false;
+    }
 
     /// <summary>A later branch may have lost the delivery state, so all partitions then count as added.</summary>
     private int InitialCountOf(StoredTopic stored) =>
@@ -234,6 +264,7 @@ public sealed class ShareGroups
             GroupEpoch = group.Metadata.Epoch,
             AssignmentEpoch = group.Metadata.Epoch,
             AssignorName = ShareAssignment.AssignorName,
+            UnusedSinceMs = group.IsEmpty ? group.ChangedAtMs : -1,
             Members =
             [
                 .. group.Members.Select(member => Describe(member.Key, member.Value, group.AssignmentOf(member.Key))),

@@ -17,6 +17,9 @@ namespace RaftLog.Replication.Shares.Delivery;
 )]
 public sealed class PartitionShares
 {
+    /// <summary>The number of share groups that a partition serves at most.</summary>
+    public const int GroupsMax = 1000;
+
     private readonly PublishedPartition _partition;
     private readonly ReplicatedLog _log;
     private readonly ReplicaPump _pump;
@@ -50,6 +53,9 @@ public sealed class PartitionShares
     /// The progress of each group as of the last pump round. Empty unless this replica delivers records.
     /// </summary>
     public IReadOnlyList<ShareProgress> Progress => _leader?.Describe() ?? [];
+
+    /// <summary>The length of <see cref="Progress"/>.</summary>
+    public int GroupsCount => _leader?.GroupsCount ?? 0;
 
     /// <summary>Like <see cref="Progress"/>, with the groups whose first fetch retention is waiting for.</summary>
     public IEnumerable<ShareProgress> ProgressOfAllReaders =>

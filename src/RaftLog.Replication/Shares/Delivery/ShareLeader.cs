@@ -13,7 +13,6 @@ namespace RaftLog.Replication.Shares.Delivery;
 /// </summary>
 internal sealed class ShareLeader : IDisposable
 {
-    private const int GroupsMax = 1000;
     private const int ProposalRetryMs = 50;
 
     /// <summary>Lets nearby deadlines share one wake-up.</summary>
@@ -99,6 +98,9 @@ internal sealed class ShareLeader : IDisposable
         Array.ForEach(_all, static group => group.Close());
     }
 
+    /// <summary>Thread-safe.</summary>
+    internal int GroupsCount => _all.Length;
+
     /// <summary>Returns the progress of all groups. Thread-safe.</summary>
     internal ShareProgress[] Describe() => Array.ConvertAll(_all, static group => group.Progress);
 
@@ -118,10 +120,10 @@ internal sealed class ShareLeader : IDisposable
         var before = Find(groupId);
         if ((before?.State.Epoch ?? 0) != expectedEpoch)
             return new(ErrorCode.FencedStateEpoch);
-        if (before is null && start is not null && _groups.Count >= GroupsMax)
+        if (before is null && start is not null && _groups.Count >= PartitionShares.GroupsMax)
             return new(
                 ErrorCode.PolicyViolation,
-                $"{Partition.Name} has reached its limit of {GroupsMax} share groups. Delete unused groups."
+                $"{Partition.Name} has reached its limit of {PartitionShares.GroupsMax} share groups. Delete unused groups."
             );
         if (Commits.IsStalled)
             return ShareResult.NotLeader;

@@ -27,6 +27,7 @@ internal static class Responses
                 r.Topics.SelectMany(static t => t.Partitions, static (_, p) => p.ErrorCode)
             ),
             ShareGroupHeartbeatResponse r => r.ErrorCode,
+            ShareGroupDescribeResponse r => r.Groups[0].ErrorCode,
             ShareFetchResponse r => First(
                 r.ErrorCode,
                 r.Responses.SelectMany(static t => t.Partitions, static (_, p) => p.ErrorCode)

@@ -43,6 +43,12 @@ internal sealed record GatedFeature(string Name, int Level, string Start, string
                 raftlog consume mirrored --until end | grep -x "$step"
                 """
             ),
+            new(
+                "a share group's expiry",
+                Level: 11,
+                "raftlog group config set expiring raftlog.share.expiry.ms=7d",
+                "raftlog group config get expiring | grep 'raftlog.share.expiry.ms.*604800000'"
+            ),
         ];
 
     internal Task CheckStartsAsync(CliShell shell) => shell.CheckEventuallyAsync($"{Name} is accepted", Start);
