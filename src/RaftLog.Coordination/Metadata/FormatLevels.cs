@@ -15,7 +15,12 @@ public static class FormatLevels
         // Earlier releases know remote.storage.enable, but not its broker default.
         name == TopicConfigs.RemoteStorageEnableDefault
             ? TieringLevel
-            : (TopicConfigs.Registry.Find(name) ?? BrokerConfigs.Registry.Find(name))?.FormatLevel ?? FormatLevelMin;
+            : (
+                TopicConfigs.Registry.Find(name)
+                ?? GroupConfigs.Registry.Find(name)
+                ?? BrokerConfigs.Registry.Find(name)
+            )?.FormatLevel
+                ?? FormatLevelMin;
 
     /// <summary>Returns the level at which a record may be written.</summary>
     public static int Of(MetadataRecord record) =>

@@ -31,11 +31,8 @@ internal sealed class GroupConfigRules(MetadataImage image, ConfigLookup lookup)
 
     private string? Check(string name, string value)
     {
-        var definition = GroupConfigs.Registry.Find(name);
-        if ((TopicConfigRules.CheckLength(value) ?? definition?.Check(value)) is { } invalid)
+        if ((TopicConfigRules.CheckLength(value) ?? GroupConfigs.Registry.Find(name)?.Check(value)) is { } invalid)
             return invalid;
-        if (definition is not null && image.CheckFormatLevel(definition.FormatLevel, name) is { } tooEarly)
-            return tooEarly;
         var problem =
             name == GroupConfigs.DeadLetterTopic ? CheckDeadLetterTopic(value.Trim()) : CheckBounds(name, value);
         return problem is null ? null : $"Invalid value {value} for configuration {name}: {problem}";

@@ -41,6 +41,7 @@ public class FormatLevelsTests
     [InlineData(ConfigResourceType.Topic, "t", "errors.deadletterqueue.group.enable", "true")]
     [InlineData(ConfigResourceType.Topic, "t", "raftlog.share.scheduling.enable", "true")]
     [InlineData(ConfigResourceType.Topic, "t", "share.retention.policy", "wait")]
+    [InlineData(ConfigResourceType.Group, "g", GroupConfigs.ShareExpiryMs, "1000")]
     [InlineData(ConfigResourceType.Broker, "1", OperationsConfigs.MaintenanceMode, "true")]
     [InlineData(ConfigResourceType.Broker, "", OperationsConfigs.BalancerEnable, "true")]
     public void A_config_is_rejected_until_every_broker_knows_it(
