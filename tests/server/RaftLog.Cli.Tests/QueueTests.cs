@@ -67,8 +67,13 @@ public class QueueTests(LiveCluster live)
         var rows = (await scene.DoAsync("queue describe mailers")).Rows;
         Assert.Contains("DEAD-LETTERS 0", rows);
         Assert.Contains("LAG 5", rows);
-        var sent = (await scene.DoAsync(@"consume orders --from @2 --until end -f %p,%k,%v%h\n")).Rows;
-        Assert.Equal(5, sent.Intersect(Enumerable.Range(0, 6).Select(static i => $"{i % 3},k{i},order {i}")).Count());
+        var sent = (await scene.DoAsync(@"consume orders --from @2 --until end -f %p,%k,%v,%h\n")).Rows;
+        var originals = Enumerable
+            .Range(0, 6)
+            .Select(static i =>
+                $"{i % 3},k{i},order {i},raftlog-origin={i % 3}@{i / 3}@{CliScenario.Dawn.AddHours(i).ToUnixTimeMilliseconds()}"
+            );
+        Assert.Equal(5, sent.Intersect(originals).Count());
 
         async Task<int> RedriveAsync(object body) =>
             (await live.PostAsync(scene.Own("groups/mailers/redrive"), body)).GetProperty("letters").GetInt32();
@@ -100,9 +105,8 @@ public class QueueTests(LiveCluster live)
         Assert.False(await IsListedAsync("1ms"));
 
         async Task<bool> IsListedAsync(string time) =>
-            (await scene.DoAsync($"queue list --unused-for {time}")).Rows.Any(static row =>
-                row.StartsWith("mailers Empty orders", StringComparison.Ordinal)
-                || row.StartsWith("mailers Stable orders", StringComparison.Ordinal)
+            (await scene.DoAsync($"queue list --unused-for {time}")).Rows.Any(row =>
+                row.StartsWith(scene.Own("mailers "), StringComparison.Ordinal)
             );
     }
 

@@ -156,6 +156,7 @@ public class RedriveTests(LiveCluster live)
     public async Task The_copy_of_a_deleted_record_of_an_undecided_transaction_is_sent_only_on_request()
     {
         await _scene.DoAsync("queue create mailers orders");
+        await _scene.DoAsync("group config set mailers share.isolation.level=read_uncommitted");
         await using var producer = live.Client.CreateProducer<string, string>(
             new() { TransactionalId = _scene.Orders }
         );
@@ -566,7 +567,9 @@ public class RedriveTests(LiveCluster live)
         await using var consumer = live.Client.CreateShareConsumer<byte[], byte[]>(
             new() { GroupId = _scene.Own("mailers"), Topics = [_scene.Orders] }
         );
-        await foreach (var job in consumer.ReadAsync(Ct).Take(count))
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        timeout.CancelAfter(RunningCommand.WaitTimeout);
+        await foreach (var job in consumer.ReadAsync(timeout.Token).Take(count))
             Assert.True(await job.RejectAsync());
         await Waiting.UntilAsync(async () =>
             (await live.Client.Admin.ListOffsetsAsync(_scene.Own("dlq.mailers"), Position.End, Ct))[0] == count

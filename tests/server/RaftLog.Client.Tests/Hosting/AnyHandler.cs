@@ -55,6 +55,7 @@ internal sealed class AnyHandler(AnyHandler.Work work, IServiceProvider services
             {
                 ["share.auto.offset.reset"] = "earliest",
                 ["share.delivery.count.limit"] = "2",
+                ["share.isolation.level"] = "read_committed",
             };
             await client.Admin.AlterGroupConfigAsync("billing", configs, Ct);
         }

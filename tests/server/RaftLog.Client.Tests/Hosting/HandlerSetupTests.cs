@@ -140,7 +140,7 @@ public sealed class HandlerSetupTests
     }
 
     [Fact]
-    public async Task A_queue_without_dead_letters_is_reported()
+    public async Task A_queue_without_dead_letters_or_an_isolation_level_is_reported()
     {
         await using var broker = await StartBrokerAsync();
 
@@ -156,6 +156,7 @@ public sealed class HandlerSetupTests
         );
 
         await application.UntilHealthAsync(HealthStatus.Degraded, "queue billing has no dead-letter topic");
+        await application.UntilHealthAsync(HealthStatus.Degraded, "also gets the records of aborted transactions");
     }
 
     [Fact]
