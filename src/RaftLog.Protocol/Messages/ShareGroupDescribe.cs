@@ -43,7 +43,7 @@ public sealed partial class ShareGroupDescribeResponse
         [Field("0+", Default = int.MinValue)]
         public partial int AuthorizedOperations { get; set; }
 
-        /// <summary>RaftLog only: the time since which the group has had no members and no reset; otherwise -1.</summary>
+        /// <summary>RaftLog only: since when the group has had no members and no reset; otherwise -1.</summary>
         [Field("0+", Default = -1, Tag = FieldAttribute.FirstExtensionTag)]
         public partial long UnusedSinceMs { get; set; }
     }

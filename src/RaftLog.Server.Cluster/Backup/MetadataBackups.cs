@@ -15,7 +15,7 @@ internal sealed class MetadataBackups(ObjectStoreClient store, ConfigLookup conf
     /// <summary>The number of copies that are always kept, in case the newest is corrupt.</summary>
     private const int CopiesKept = 2;
 
-    /// <summary>The copies that <see cref="DeleteOldAsync"/> has decided to keep, and need not download again.</summary>
+    /// <summary>The copies that <see cref="DeleteOldAsync"/> keeps, and need not download again.</summary>
     private readonly HashSet<string> _needed = new(StringComparer.Ordinal);
 
     internal long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();

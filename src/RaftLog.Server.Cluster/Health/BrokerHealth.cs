@@ -109,7 +109,7 @@ internal sealed class BrokerHealth : IBrokerHealth, IRestartPermission
             : [new HealthCheck("tiering", problem is null, problem ?? "uploads are on time", IsRequired: false)];
     }
 
-    /// <summary>A broker has this check only while it leads a partition that is near its limit of share groups.</summary>
+    /// <summary>Present only while the broker leads a partition that is near its limit of share groups.</summary>
     private static HealthCheck[] ShareGroups(BrokerNode node) =>
         node.Host.Partitions.MaxBy(static partition => partition.Shares.GroupsCount)
             is { Shares.GroupsCount: >= PartitionShares.GroupsMax * 4 / 5 and var count } fullest
