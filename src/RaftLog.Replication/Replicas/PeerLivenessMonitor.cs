@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
@@ -25,6 +26,7 @@ internal sealed class PeerLivenessMonitor
     private readonly List<(NodeId To, QuiesceDigest Digest)> _heartbeats = [];
     private NodeId[] _peers = [];
     private NodeId[] _alive = [];
+    private volatile FrozenSet<NodeId> _aliveSet = [];
     private bool _isWatching;
     private long _now;
     private long _heartbeatAt = long.MinValue / 2;
@@ -72,7 +74,7 @@ internal sealed class PeerLivenessMonitor
     internal IReadOnlyList<NodeId> Alive => Volatile.Read(ref _alive);
 
     /// <summary>True if the broker's heartbeats are current, or if the peers are not known yet.</summary>
-    internal bool IsAlive(NodeId broker) => !IsWatching || Array.IndexOf(Volatile.Read(ref _alive), broker) >= 0;
+    internal bool IsAlive(NodeId broker) => !IsWatching || _aliveSet.Contains(broker);
 
     /// <summary>Like <see cref="IsAlive"/>, but false as soon as the broker's connections break.</summary>
     internal bool IsConnected(NodeId broker)
@@ -153,7 +155,7 @@ internal sealed class PeerLivenessMonitor
 
             _incarnations[from] = incarnation;
             _groups.OnHeartbeat(from, incarnation, digest);
-            changed = RefreshAlive(ref lost);
+            changed = !_aliveSet.Contains(from) && RefreshAlive(ref lost);
             TakeWakes(ref wakes);
         }
 
@@ -219,7 +221,7 @@ internal sealed class PeerLivenessMonitor
 
     private bool RefreshAlive(ref List<NodeId>? lost)
     {
-        var before = _alive;
+        var before = _aliveSet;
         var isSame = true;
         var count = 0;
         foreach (var peer in _peers)
@@ -227,7 +229,7 @@ internal sealed class PeerLivenessMonitor
             var isAlive = _groups.IsAlive(peer);
             if (isAlive)
                 count++;
-            var was = Array.IndexOf(before, peer) >= 0;
+            var was = before.Contains(peer);
             isSame &= was == isAlive;
             if (was && !isAlive)
             {
@@ -241,9 +243,10 @@ internal sealed class PeerLivenessMonitor
                 RestartStabilityDelay(peer);
         }
 
-        if (isSame && count == before.Length)
+        if (isSame && count == before.Count)
             return false;
         Volatile.Write(ref _alive, Array.FindAll(_peers, _groups.IsAlive));
+        _aliveSet = [.. _alive];
         return true;
     }
 
