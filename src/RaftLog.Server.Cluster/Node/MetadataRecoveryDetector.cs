@@ -16,6 +16,9 @@ namespace RaftLog.Server.Cluster.Node;
 /// </summary>
 internal sealed class MetadataRecoveryDetector : IAsyncDisposable
 {
+    /// <summary>A comparison informs both sides, so a new term spreads from each broker that has learned it.</summary>
+    private const int PeersPerPoll = 4;
+
     /// <summary>The timeout for a peer's response. An unreachable peer must not block startup.</summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
@@ -28,6 +31,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     private RecoveryMarker _marker;
     private bool _isRecoveredControllerUp;
     private (StateMachineReplica Group, MetadataState State)? _open;
+    private NodeId? _lastPolled;
     private Task _polling = Task.CompletedTask;
 
     /// <param name="storage">The broker's data directory.</param>
@@ -173,6 +177,21 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     private Task<bool[]> CompareWithAllAsync(IEnumerable<NodeId>? peers, CancellationToken cancellationToken) =>
         Task.WhenAll((peers ?? []).Select(peer => CompareAsync(peer, cancellationToken)));
 
+    /// <summary>
+    /// Returns a few connected peers, in turns. Without a controller, returns all: any of them may be the only one that
+    /// reaches the controller.
+    /// </summary>
+    private List<NodeId> NextPeers()
+    {
+        var connected = _node.Network?.Connected ?? [];
+        if (connected.Count <= PeersPerPoll || !Describe().HasController)
+            return [.. connected];
+        var last = _lastPolled ?? _node.Identity.Node;
+        List<NodeId> next = [.. connected.OrderBy(peer => (peer.Value <= last.Value, peer.Value)).Take(PeersPerPoll)];
+        _lastPolled = next[^1];
+        return next;
+    }
+
     private async Task PollAsync(CancellationToken cancellationToken)
     {
         try
@@ -180,7 +199,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
             while (true)
             {
                 await Task.Delay(_interval, _node.Time, cancellationToken);
-                var hasController = await CompareWithAllAsync(_node.Network?.Connected, cancellationToken);
+                var hasController = await CompareWithAllAsync(NextPeers(), cancellationToken);
                 Compared?.Invoke(Array.Exists(hasController, static has => has) && !Describe().HasController);
             }
         }
