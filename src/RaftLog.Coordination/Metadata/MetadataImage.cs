@@ -165,6 +165,24 @@ public sealed record MetadataImage
         return partition is not null;
     }
 
+    /// <summary>
+    /// Returns the partitions that are new or changed. A change to a topic itself counts for all its partitions.
+    /// </summary>
+    public IEnumerable<(TopicImage Topic, PartitionImage Partition)> PartitionsChangedSince(MetadataImage earlier)
+    {
+        foreach (var topic in TopicsById.Values)
+        {
+            if (earlier.TryGetTopic(topic.Id, out var old) && ReferenceEquals(old, topic))
+                continue;
+            var known = old is not null && old with { Partitions = topic.Partitions } == topic ? old.Partitions : [];
+            for (var i = 0; i < topic.Partitions.Length; i++)
+            {
+                if (i >= known.Length || !ReferenceEquals(known[i], topic.Partitions[i]))
+                    yield return (topic, topic.Partitions[i]);
+            }
+        }
+    }
+
     /// <summary>Lists a source's mirrored and recently promoted topics, by name.</summary>
     public IEnumerable<TopicImage> TopicsOfMirror(string source) =>
         TopicsByName.Values.Where(topic => topic.Mirror?.Source == source);

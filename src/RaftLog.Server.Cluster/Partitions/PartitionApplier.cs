@@ -237,16 +237,12 @@ internal sealed class PartitionApplier
         if (!ReferenceEquals(before.TopicsById, image.TopicsById))
         {
             DeleteRemovedTopics(before, image);
-            var changed = image
-                .TopicsById.Values.Where(topic =>
-                    !before.TopicsById.TryGetValue(topic.Id, out var old) || !ReferenceEquals(old, topic)
-                )
-                .ToList();
+            List<(TopicImage, PartitionImage)> changed = [.. image.PartitionsChangedSince(before)];
             ApplyUncleanElections(changed);
             DeleteReassigned(changed);
             OpenNew(image, changed);
             _witnesses.Apply(changed);
-            foreach (var (topic, partition) in PartitionsOf(changed))
+            foreach (var (topic, partition) in changed)
                 _placements.Apply(topic, partition);
         }
 
@@ -277,11 +273,9 @@ internal sealed class PartitionApplier
     /// Applies unclean elections before replicas are opened. The local replica either is the survivor (the replica
     /// whose log the election chose) and continues as the only voter, or gives up its log (ADR 0013).
     /// </summary>
-    private void ApplyUncleanElections(List<TopicImage> changed)
+    private void ApplyUncleanElections(List<(TopicImage Topic, PartitionImage Partition)> changed)
     {
-        foreach (
-            var (topic, partition) in PartitionsOf(changed).Where(static row => row.Partition.Survivor is not null)
-        )
+        foreach (var (topic, partition) in changed.Where(static row => row.Partition.Survivor is not null))
             Try(topic, partition.Index, () => ApplyUncleanElection(topic, partition));
     }
 
@@ -314,9 +308,9 @@ internal sealed class PartitionApplier
     /// Deletes replicas that are no longer placed on this broker, once a leader has reported a committed configuration
     /// without them. Until then the replica is kept.
     /// </summary>
-    private void DeleteReassigned(List<TopicImage> changed)
+    private void DeleteReassigned(List<(TopicImage Topic, PartitionImage Partition)> changed)
     {
-        foreach (var (topic, partition) in PartitionsOf(changed).Where(row => IsPlacedElsewhere(row.Partition)))
+        foreach (var (topic, partition) in changed.Where(row => IsPlacedElsewhere(row.Partition)))
             Try(topic, partition.Index, () => DeleteExcluded(topic, partition));
     }
 
@@ -406,9 +400,9 @@ internal sealed class PartitionApplier
     private IEnumerable<RaftGroupId> ReplicasOf(Dictionary<Guid, DeletedTopicImage> topics) =>
         _host.ListReplicas().Where(group => topics.ContainsKey(group.TopicId));
 
-    private void OpenNew(MetadataImage image, List<TopicImage> changed)
+    private void OpenNew(MetadataImage image, List<(TopicImage Topic, PartitionImage Partition)> changed)
     {
-        var wanted = PartitionsOf(changed)
+        var wanted = changed
             .Where(row => IsAssignedLocally(row.Partition) && !IsOutdated(row.Topic, row.Partition))
             .Where(row => !_host.TryGet(row.Topic.GroupOf(row.Partition.Index), out _))
             .Where(row =>
@@ -478,7 +472,7 @@ internal sealed class PartitionApplier
                 Unopened.Remove(group);
         }
 
-        var withWitnesses = new Dictionary<Guid, TopicImage>();
+        List<(TopicImage, PartitionImage)> withWitnesses = [];
         foreach (var group in Unopened.DueNow.ToList())
         {
             if (Find(image, group) is not { } found)
@@ -490,16 +484,13 @@ internal sealed class PartitionApplier
             }
             else
             {
-                withWitnesses[group.TopicId] = found.Topic;
+                withWitnesses.Add(found);
             }
         }
 
-        _witnesses.Apply(withWitnesses.Values);
+        _witnesses.Apply(withWitnesses);
         Unopened.ScheduleRetry();
     }
-
-    private static IEnumerable<(TopicImage Topic, PartitionImage Partition)> PartitionsOf(List<TopicImage> topics) =>
-        topics.SelectMany(static topic => topic.Partitions, static (topic, partition) => (topic, partition));
 
     private static (TopicImage Topic, PartitionImage Partition)? Find(MetadataImage image, RaftGroupId group) =>
         image.TryGetTopic(group.TopicId, out var topic) && group.Partition < topic.Partitions.Length

@@ -17,7 +17,7 @@ namespace RaftLog.Server.Cluster.Partitions;
 /// <param name="host">Hosts the witnesses.</param>
 /// <param name="self">This broker.</param>
 /// <param name="openers">The threads that open witnesses.</param>
-/// <param name="tryOpen">Opens a witness. After a failure, its topic is passed to <see cref="Apply"/> again.</param>
+/// <param name="tryOpen">Opens a witness. A partition that fails is passed to <see cref="Apply"/> again.</param>
 /// <param name="tryApply">Runs any other step for one partition, logging a failure and continuing.</param>
 internal sealed class WitnessApplier(
     ReplicationHost host,
@@ -33,29 +33,26 @@ internal sealed class WitnessApplier(
     /// <summary>True if this broker is a current or target witness of the partition.</summary>
     internal bool IsAssignedLocally(PartitionImage partition) => partition.IsPlacedOn(_witness);
 
-    /// <summary>Reconciles the witnesses of topics that are new, changed or due for a retry.</summary>
-    internal void Apply(IEnumerable<TopicImage> topics)
+    /// <summary>Reconciles the witnesses of partitions that are new, changed or due for a retry.</summary>
+    internal void Apply(IEnumerable<(TopicImage Topic, PartitionImage Partition)> partitions)
     {
         var wanted = new List<(TopicImage Topic, PartitionImage Partition)>();
-        foreach (var topic in topics)
+        foreach (var (topic, partition) in partitions)
         {
-            foreach (var partition in topic.Partitions)
-            {
-                // Delete a witness superseded by an unclean election. It holds no records, and must not vote for the
-                // abandoned log (ADR 0013).
-                if (
-                    partition.Survivor is { } survivor
-                    && host.UncleanRecovery.IsOutdated(topic.GroupOf(partition.Index).ForWitness, survivor.Epoch)
-                )
-                    DeleteWitness(topic, partition, excludedAt: null);
-                var isOpen = _open.ContainsKey(topic.GroupOf(partition.Index));
-                if (IsAssignedLocally(partition) == isOpen)
-                    continue;
-                if (!isOpen)
-                    wanted.Add((topic, partition));
-                else if (partition.State.IsReported)
-                    DeleteWitness(topic, partition, partition.State.ConfigurationIndex);
-            }
+            // Delete a witness superseded by an unclean election. It holds no records, and must not vote for the
+            // abandoned log (ADR 0013).
+            if (
+                partition.Survivor is { } survivor
+                && host.UncleanRecovery.IsOutdated(topic.GroupOf(partition.Index).ForWitness, survivor.Epoch)
+            )
+                DeleteWitness(topic, partition, excludedAt: null);
+            var isOpen = _open.ContainsKey(topic.GroupOf(partition.Index));
+            if (IsAssignedLocally(partition) == isOpen)
+                continue;
+            if (!isOpen)
+                wanted.Add((topic, partition));
+            else if (partition.State.IsReported)
+                DeleteWitness(topic, partition, partition.State.ConfigurationIndex);
         }
 
         openers.ForEach(wanted, row => Open(row.Topic, row.Partition));
