@@ -1,3 +1,4 @@
+using System.Data;
 using Microsoft.Extensions.Configuration;
 
 namespace RaftLog.Client.EntityFrameworkCore;
@@ -10,6 +11,12 @@ public sealed class InboxOptions
     /// Defaults to 14 days.
     /// </summary>
     public TimeSpan Retention { get; set; } = TimeSpan.FromDays(14);
+
+    /// <summary>
+    /// The isolation level of the handlers' transactions. The default is the provider's, but read committed for MySQL.
+    /// With repeatable read, the inbox's own query would hide all later commits from the handler.
+    /// </summary>
+    public IsolationLevel IsolationLevel { get; set; } = IsolationLevel.Unspecified;
 
     /// <inheritdoc cref="OutboxOptions.ReadFrom"/>
     public void ReadFrom(IConfigurationSection section) => new DatabaseOptionsReader(section).Read(this);

@@ -52,7 +52,7 @@ public sealed class OutboxOptions
 
     /// <summary>
     /// Called at the start of each <c>SaveChanges</c>, to add records for the domain events of the tracked entities. It
-    /// must take each event only once, because a failed save keeps its records. A synchronous save blocks on it.
+    /// must remove each event after adding its record, which a failed save keeps. A synchronous save blocks on it.
     /// </summary>
     public Func<DbContext, CancellationToken, ValueTask>? OnSaving { get; set; }
 

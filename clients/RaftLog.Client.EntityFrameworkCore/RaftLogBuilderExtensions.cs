@@ -47,6 +47,7 @@ public static class RaftLogBuilderExtensions
             provider => provider.GetRequiredKeyedService<OutboxInterceptor>(outboxKey),
             UnsavedRecordsMonitor.AddTo
         );
+        Interceptors.Add<TContext, DeadlockGuard>(services, static _ => DeadlockGuard.Instance);
         if (cluster is not null)
             return builder;
         services.AddKeyedSingleton(outboxKey, (root, _) =>
@@ -135,8 +136,12 @@ public static class RaftLogBuilderExtensions
         {
             PrepareAsync = () =>
                 database.UseAsync(context =>
-                    Task.FromResult(outbox.Writer.Relayed = options.RunsRelay ? new(database, context) : null)
-                ),
+                {
+                    outbox.Writer.Relayed = new(database, context);
+                    return options.RunsRelay
+                        ? database.UseAsync(other => CheckConnectionsAsync(context, other))
+                        : Task.CompletedTask;
+                }),
             Registration = $"AddOutbox<{database.Name}>",
             ModelCall = nameof(RaftLogModelBuilderExtensions.AddOutboxTables),
             Loops =
@@ -147,15 +152,26 @@ public static class RaftLogBuilderExtensions
         };
     }
 
+    /// <summary>On the application's connection, the relay would publish the rows of its open transactions.</summary>
+    private static Task CheckConnectionsAsync(DbContext context, DbContext other) =>
+        context.Database.GetDbConnection() == other.Database.GetDbConnection()
+            ? throw new InvalidOperationException(
+                "All contexts share one connection, but the relay needs its own. Configure a connection string instead; with SQLite, that of a file."
+            )
+            : Task.CompletedTask;
+
     private static void AddScopedOutbox<TContext>(IServiceCollection services)
         where TContext : DbContext
     {
         var key = typeof(TContext);
         services.AddKeyedSingleton(key, (root, _) =>
-            new Lazy<Task>(() => ContextLifetime.CheckAsync<TContext>(services, root, nameof(IOutbox)))
+            new ScopedOutbox.Precondition(() => ContextLifetime.CheckAsync<TContext>(services, root, nameof(IOutbox)))
         );
         services.AddKeyedScoped<IOutbox>(key, (scope, _) =>
-            new ScopedOutbox(scope.GetRequiredService<TContext>(), scope.GetRequiredKeyedService<Lazy<Task>>(key))
+            new ScopedOutbox(
+                scope.GetRequiredService<TContext>(),
+                scope.GetRequiredKeyedService<ScopedOutbox.Precondition>(key)
+            )
         );
         var count = new Lazy<int>(() => services.Count(static each => each.ServiceKey is OutboxCluster));
         services.TryAddScoped(scope =>
@@ -178,6 +194,7 @@ public static class RaftLogBuilderExtensions
         var (services, name) = (builder.Services, typeof(TContext).Name);
         Configure<TContext, InboxOptions>(services, configure);
         Interceptors.Add<TContext, ReconnectGuard>(services, static _ => ReconnectGuard.Instance);
+        Interceptors.Add<TContext, DeadlockGuard>(services, static _ => DeadlockGuard.Instance);
         if (!services.Any(static each => each.ServiceType == typeof(InboxMiddleware<TContext>)))
         {
             services.AddSingleton<IHostedService>(root =>
@@ -195,6 +212,7 @@ public static class RaftLogBuilderExtensions
 
         services.TryAddScoped(scope => new InboxMiddleware<TContext>(
             scope.GetRequiredService<TContext>(),
+            OptionsOf<TContext, InboxOptions>(scope),
             TimeOf(builder, scope)
         ));
         services.TryAddKeyedSingleton<ProgressStoreFactory>(typeof(InboxMiddleware<TContext>), (root, _) =>

@@ -1,19 +1,23 @@
 using System.Data;
 using System.Data.Common;
 using System.Diagnostics.Metrics;
+using RaftLog.Client.EntityFrameworkCore.Outbox;
 using RaftLog.Client.Hosting;
 using RaftLog.Client.Telemetry;
+using RaftLog.Primitives;
 
 namespace RaftLog.Client.EntityFrameworkCore.Inbox;
 
 /// <summary>Gives each context type its own middleware type.</summary>
-internal sealed class InboxMiddleware<TContext>(TContext context, TimeProvider time) : InboxMiddleware(context, time)
+internal sealed class InboxMiddleware<TContext>(TContext context, InboxOptions options, TimeProvider time)
+    : InboxMiddleware(context, options, time)
     where TContext : DbContext;
 
 /// <summary>Commits the marks of an attempt's records in one transaction with the handler's changes.</summary>
 /// <param name="db">The context of the attempt's scope, which the handler shares.</param>
+/// <param name="options">The inbox's options.</param>
 /// <param name="time">Dates the marks.</param>
-internal abstract class InboxMiddleware(DbContext db, TimeProvider time) : IHandlerMiddleware
+internal abstract class InboxMiddleware(DbContext db, InboxOptions options, TimeProvider time) : IHandlerMiddleware
 {
     private static readonly Counter<long> Repeats = Instruments.Meter.CreateCounter<long>(
         "raftlog.client.inbox.repeats",
@@ -25,6 +29,11 @@ internal abstract class InboxMiddleware(DbContext db, TimeProvider time) : IHand
 
     /// <summary>The rows by which this attempt checks its database; null if it cannot.</summary>
     private InboxProgress.Expectation? _expected;
+
+    private IsolationLevel Isolation =>
+        options.IsolationLevel == IsolationLevel.Unspecified && db.IsMySql()
+            ? IsolationLevel.ReadCommitted
+            : options.IsolationLevel;
 
     public async ValueTask InvokeAsync<TKey, TValue>(
         HandlerContext<TKey, TValue> context,
@@ -75,8 +84,11 @@ internal abstract class InboxMiddleware(DbContext db, TimeProvider time) : IHand
     )
     {
         var progress = context.Progress as InboxProgress;
-        _expected = progress?.Expect();
-        var transaction = await AsDependencyAsync(() => db.Database.BeginTransactionAsync(ct)).ConfigureAwait(false);
+        _expected = progress?.Expect(
+            context.RawRecords.Select(static each => new TopicPartition(each.Topic, each.Partition))
+        );
+        var transaction = await AsDependencyAsync(() => db.Database.BeginTransactionAsync(Isolation, ct))
+            .ConfigureAwait(false);
         await using (transaction.ConfigureAwait(false))
         {
             ReconnectGuard.Instance.Begin(db);
@@ -110,23 +122,43 @@ internal abstract class InboxMiddleware(DbContext db, TimeProvider time) : IHand
         CancellationToken ct
     )
     {
-        if (await AsDependencyAsync(() => MarkAsync(context, ct)).ConfigureAwait(false) is not [var first, ..])
+        if (await AsDependencyAsync(() => MarkAsync(context, ct)).ConfigureAwait(false) is not [var first, ..] marks)
             return null;
+        var ids = marks.Count == 1 ? Interceptors.Find<OutboxInterceptor>(db)?.PendingOf(db).Ids : null;
+        ids?.DeriveFrom(first);
+        try
+        {
+            return await CallAsync(context, next, first, ct).ConfigureAwait(false) ? first : null;
+        }
+        finally
+        {
+            ids?.DeriveFrom(null);
+        }
+    }
+
+    /// <summary>Returns true if the handler's changes are saved.</summary>
+    private async Task<bool> CallAsync<TKey, TValue>(
+        HandlerContext<TKey, TValue> context,
+        Func<CancellationToken, ValueTask> next,
+        Guid mark,
+        CancellationToken ct
+    )
+    {
         await next(ct).ConfigureAwait(false);
 
         // The record will return, or becomes a dead letter that can be redriven.
         if (context.Delivery?.Outcome is ShareOutcome.Released or ShareOutcome.Rejected)
         {
             db.ChangeTracker.Clear();
-            return null;
+            return false;
         }
 
         // A statement whose exception the handler has caught may have ended the transaction. The save would then commit
         // by itself, or the commit would roll back without an error.
-        if ((await _table.FindAsync([first], ct).ConfigureAwait(false)).Count == 0)
+        if ((await _table.ReadAsync([mark], ct).ConfigureAwait(false)).Count == 0)
             throw new InvalidOperationException("The inbox's transaction was rolled back while the handler ran.");
         await db.SaveChangesAsync(ct).ConfigureAwait(false);
-        return first;
+        return true;
     }
 
     /// <summary>
@@ -135,10 +167,11 @@ internal abstract class InboxMiddleware(DbContext db, TimeProvider time) : IHand
     private async Task<List<Guid>> MarkAsync<TKey, TValue>(HandlerContext<TKey, TValue> context, CancellationToken ct)
     {
         var ids = context.RawRecords.Select(record => InboxTable.IdOf(context.GroupId, record)).ToList();
-        var wanted = _expected is null ? ids : [.. ids, _expected.Progress, .. _expected.Marks];
-        var seen = await _table.FindAsync(wanted, ct).ConfigureAwait(false);
-        if (_expected is not null && (context.Progress as InboxProgress)?.Check(_expected, seen) != true)
+        var wanted = _expected is null ? ids : [.. ids, .. _expected.Offsets.Keys, .. _expected.Marks];
+        var rows = await _table.ReadAsync(wanted, ct).ConfigureAwait(false);
+        if (_expected is not null && (context.Progress as InboxProgress)?.Check(_expected, rows) != true)
             _expected = null;
+        var seen = rows.Keys.ToHashSet();
         var fresh = ids.Zip(context.Records).Where(each => seen.Add(each.First)).ToList();
         if (fresh.Count < ids.Count)
             Repeats.Add(

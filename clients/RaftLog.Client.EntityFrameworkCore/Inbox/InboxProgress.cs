@@ -18,21 +18,24 @@ internal sealed class InboxProgress(Database database, string group, InboxOption
     /// <summary>The offsets of the last write.</summary>
     private volatile Dictionary<Guid, long> _stored = [];
 
+    /// <summary>The rows of the last write.</summary>
+    private volatile Dictionary<TopicPartition, Guid> _rows = [];
+
     public Action? OnLoss { get; set; }
 
-    public async Task<Dictionary<TopicPartition, long>> ReadAsync(
-        IEnumerable<TopicPartition> partitions,
+    public async Task<Dictionary<ProgressKey, long>> ReadAsync(
+        IEnumerable<ProgressKey> partitions,
         CancellationToken ct
     )
     {
         var names = partitions.ToDictionary(each => InboxTable.IdOf(group, each));
         var rows = await database
-            .UseAsync(db => new InboxTable(db).ReadProgressAsync([.. names.Keys], ct))
+            .UseAsync(db => new InboxTable(db).ReadAsync([.. names.Keys], ct))
             .ConfigureAwait(false);
         return rows.ToDictionary(row => names[row.Key], static row => row.Value);
     }
 
-    public Task<bool> TryWriteAsync(Dictionary<TopicPartition, long> offsets, CancellationToken ct) =>
+    public Task<bool> TryWriteAsync(Dictionary<ProgressKey, long> offsets, CancellationToken ct) =>
         database.UseAsync(async db =>
         {
             var wanted = offsets.ToDictionary(each => InboxTable.IdOf(group, each.Key), static each => each.Value);
@@ -56,6 +59,7 @@ internal sealed class InboxProgress(Database database, string group, InboxOption
                 await transaction.CommitAsync(ct).ConfigureAwait(false);
             }
 
+            _rows = offsets.Keys.ToDictionary(static key => key.Partition, key => InboxTable.IdOf(group, key));
             _stored = wanted;
             return true;
         });
@@ -70,17 +74,25 @@ internal sealed class InboxProgress(Database database, string group, InboxOption
     }
 
     /// <summary>Returns the rows that an attempt must look up in its transaction. Call before that begins.</summary>
-    internal Expectation Expect() => new(_stored.Keys.FirstOrDefault(), ListLatest());
+    internal Expectation Expect(IEnumerable<TopicPartition> partitions)
+    {
+        var (stored, rows) = (_stored, _rows);
+        var ids = partitions.Select(rows.GetValueOrDefault).Concat(stored.Keys.Take(1)).Where(stored.ContainsKey);
+        return new(ids.Distinct().ToDictionary(static id => id, id => stored[id]), ListLatest());
+    }
 
     /// <summary>
     /// Returns false if the attempt's database lacks the progress, as a tenant's does, or one that a test has emptied.
     /// </summary>
     /// <exception cref="InvalidOperationException">The database has lost marks.</exception>
-    internal bool Check(Expectation expected, HashSet<Guid> found)
+    internal bool Check(Expectation expected, Dictionary<Guid, long> found)
     {
-        if (!found.Contains(expected.Progress))
+        if (!expected.Offsets.Keys.Any(found.ContainsKey))
             return false;
-        if (found.IsSupersetOf(expected.Marks))
+        if (
+            expected.Marks.TrueForAll(found.ContainsKey)
+            && expected.Offsets.All(each => found.GetValueOrDefault(each.Key, -1) >= each.Value)
+        )
             return true;
         OnLoss?.Invoke();
         throw new InvalidOperationException("The database has lost transactions, so the handler must go back.");
@@ -116,7 +128,7 @@ internal sealed class InboxProgress(Database database, string group, InboxOption
     )
     {
         var marks = ListLatest();
-        var rows = await table.ReadProgressAsync([.. wanted.Keys, .. marks], ct).ConfigureAwait(false);
+        var rows = await table.ReadAsync([.. wanted.Keys, .. marks], ct).ConfigureAwait(false);
         return
             marks.TrueForAll(rows.ContainsKey)
             && _stored.All(each => !wanted.ContainsKey(each.Key) || rows.GetValueOrDefault(each.Key, -1) >= each.Value)
@@ -124,7 +136,7 @@ internal sealed class InboxProgress(Database database, string group, InboxOption
             : null;
     }
 
-    /// <param name="Progress">The id of some progress row; empty before the first write.</param>
+    /// <param name="Offsets">Stored offsets by row, which also stand for the marks of earlier owners.</param>
     /// <param name="Marks">The latest marks.</param>
-    internal sealed record Expectation(Guid Progress, List<Guid> Marks);
+    internal sealed record Expectation(Dictionary<Guid, long> Offsets, List<Guid> Marks);
 }

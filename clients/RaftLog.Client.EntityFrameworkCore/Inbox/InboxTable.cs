@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
-using RaftLog.Primitives;
+using RaftLog.Client.Hosting.Handlers;
 using static Microsoft.EntityFrameworkCore.EF;
 
 namespace RaftLog.Client.EntityFrameworkCore.Inbox;
@@ -60,15 +60,14 @@ internal sealed class InboxTable(DbContext context)
     }
 
     /// <summary>Identifies the row with a group's progress in a partition.</summary>
-    internal static Guid IdOf(string group, TopicPartition partition)
+    internal static Guid IdOf(string group, ProgressKey key)
     {
-        var name = FormattableString.Invariant($"progress\0{partition.Topic}\0{group}\0{partition.Partition}");
+        var (cluster, partition) = key;
+        var name = FormattableString.Invariant(
+            $"progress\0{cluster}\0{partition.Topic}\0{group}\0{partition.Partition}"
+        );
         return new Guid(SHA256.HashData(Encoding.UTF8.GetBytes(name)).AsSpan(0, 16), bigEndian: true);
     }
-
-    /// <summary>Returns those of the ids that have a mark.</summary>
-    internal Task<HashSet<Guid>> FindAsync(List<Guid> ids, CancellationToken ct) =>
-        Rows.Select(static row => Property<Guid>(row, Id)).Where(id => ids.Contains(id)).ToHashSetAsync(ct);
 
     /// <summary>
     /// Inserts marks. A concurrent transaction with the same mark waits, and fails if this one commits.
@@ -76,8 +75,8 @@ internal sealed class InboxTable(DbContext context)
     internal Task InsertAsync(List<Guid> ids, long nowMs, CancellationToken ct) =>
         new TableSql(context, Name).InsertAsync(ids.ConvertAll(id => new Row { [Id] = id, [HandledAtMs] = nowMs }), ct);
 
-    /// <summary>Returns the offsets of those progress rows that exist.</summary>
-    internal Task<Dictionary<Guid, long>> ReadProgressAsync(List<Guid> ids, CancellationToken ct) =>
+    /// <summary>Returns those of the rows that exist, with the offset if it is a progress row.</summary>
+    internal Task<Dictionary<Guid, long>> ReadAsync(List<Guid> ids, CancellationToken ct) =>
         Rows.Where(row => ids.Contains(Property<Guid>(row, Id)))
             .Select(static row => KeyValuePair.Create(Property<Guid>(row, Id), Property<long>(row, HandledAtMs)))
             .ToDictionaryAsync(static row => row.Key, static row => row.Value - ProgressBase, ct);

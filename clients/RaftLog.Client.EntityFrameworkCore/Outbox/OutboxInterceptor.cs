@@ -12,7 +12,8 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 /// </summary>
 internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions options)
     : DbTransactionInterceptor,
-        ISaveChangesInterceptor
+        ISaveChangesInterceptor,
+        IDbConnectionInterceptor
 {
     private readonly ConditionalWeakTable<DbContext, PendingRecords> _pending = [];
 
@@ -38,7 +39,7 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
     {
         PendingOf(eventData)?.BeginSave();
         return (options.OnSaving, eventData.Context) is ({ } hook, { } context)
-            ? CallAsync(hook(context, cancellationToken))
+            ? CallAsync(PendingOf(context).RunHookAsync(() => hook(context, cancellationToken)))
             : new(result);
 
         async ValueTask<InterceptionResult<int>> CallAsync(ValueTask call)
@@ -73,6 +74,19 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
 
     public Task SaveChangesCanceledAsync(DbContextEventData eventData, CancellationToken cancellationToken = default) =>
         Run(() => SaveChangesCanceled(eventData));
+
+    /// <summary>No event reports the start of a <see cref="TransactionScope"/>, but it enlists each connection.</summary>
+    public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData)
+    {
+        if (Transaction.Current is { } ambient)
+            PendingOf(eventData)?.BeginTransaction(ambient.TransactionInformation);
+    }
+
+    public Task ConnectionOpenedAsync(
+        DbConnection connection,
+        ConnectionEndEventData eventData,
+        CancellationToken cancellationToken = default
+    ) => Run(() => ConnectionOpened(connection, eventData));
 
     public override DbTransaction TransactionStarted(
         DbConnection connection,
@@ -135,13 +149,13 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
     ) => Run(() => CreatedSavepoint(transaction, eventData));
 
     public override void RolledBackToSavepoint(DbTransaction transaction, TransactionEventData eventData) =>
-        PendingOf(eventData)?.RolledBackToSavepoint();
+        RolledBackAsync(eventData, static ids => Task.FromResult(ids.ToHashSet())).GetAwaiter().GetResult();
 
     public override Task RolledBackToSavepointAsync(
         DbTransaction transaction,
         TransactionEventData eventData,
         CancellationToken cancellationToken = default
-    ) => Run(() => RolledBackToSavepoint(transaction, eventData));
+    ) => RolledBackAsync(eventData, ids => ids.ToHashSetAsync(cancellationToken));
 
     /// <exception cref="InvalidOperationException">The context has no outbox.</exception>
     internal static OutboxInterceptor Of(DbContext context) =>
@@ -156,6 +170,17 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
     {
         action();
         return Task.CompletedTask;
+    }
+
+    private async Task RolledBackAsync(TransactionEventData eventData, Func<IQueryable<Guid>, Task<HashSet<Guid>>> read)
+    {
+        if (eventData.Context is not { } context)
+            return;
+        var pending = PendingOf(context);
+        if (pending.RolledBackToSavepoint(eventData.TransactionId) is not [_, ..] saved)
+            return;
+        var kept = await read(new OutboxTable(context).IdsAmong(saved)).ConfigureAwait(false);
+        saved.FindAll(row => !kept.Contains(OutboxTable.IdOf(row))).ForEach(pending.Restore);
     }
 
     private PendingRecords? PendingOf(DbContextEventData eventData) =>

@@ -13,6 +13,8 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 /// </summary>
 internal sealed class OutboxMonitor(Database database, RaftLogClient client, OutboxOptions options) : IHealthCheck
 {
+    private const string Empty = "The outbox is empty.";
+
     private static readonly TimeSpan WaitInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(5);
 
@@ -69,9 +71,11 @@ internal sealed class OutboxMonitor(Database database, RaftLogClient client, Out
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             var health = await database.UseAsync(db => CheckAsync(db, ct)).ConfigureAwait(false);
-            throw new TimeoutException(
-                $"The outbox of {database.Name} is not published after {timeout}. {health.Description}"
-            );
+            var reason =
+                health.Description == Empty
+                    ? "The cluster has not confirmed its last transaction."
+                    : health.Description;
+            throw new TimeoutException($"The outbox of {database.Name} is not published after {timeout}. {reason}");
         }
     }
 
@@ -121,7 +125,7 @@ internal sealed class OutboxMonitor(Database database, RaftLogClient client, Out
             return HealthCheckResult.Degraded(conflict);
         var table = new OutboxTable(db);
         if (await SampleAsync(table, ct).ConfigureAwait(false) is not { } age)
-            return HealthCheckResult.Healthy("The outbox is empty.");
+            return HealthCheckResult.Healthy(Empty);
         var waiting = $"The oldest unsent record was added {(long)age.TotalSeconds} s ago.";
         if (await table.FindRejectedAsync(ct).ConfigureAwait(false) is { } record)
             return HealthCheckResult.Degraded(

@@ -31,7 +31,7 @@ internal sealed class OutboxSender(
 {
     internal static readonly TimeSpan TransactionTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>A relay that cannot reach the cluster gives its lease up after this time.</summary>
+    /// <summary>Leaves time to abort a transaction whose records cannot be delivered.</summary>
     internal static readonly TimeSpan CallTimeout = TransactionTimeout / 2;
 
     /// <summary>The time for the automatic creation of a topic, for which all other records wait once.</summary>
@@ -185,8 +185,14 @@ internal sealed class OutboxSender(
     private async Task<SendResult> TransactAsync(List<OutboxRecord> batch, CancellationToken ct)
     {
         // A throttle time inside the transaction would count towards its timeout.
+        var time = client.Options.TimeProvider;
+        await Task.Delay(client.Core.Services.ProduceThrottle, time, ct).ConfigureAwait(false);
+        return await CommitAsync(batch, ct).WaitAsync(TransactionTimeout, time, ct).ConfigureAwait(false);
+    }
+
+    private async Task<SendResult> CommitAsync(List<OutboxRecord> batch, CancellationToken ct)
+    {
         var (time, services) = (client.Options.TimeProvider, client.Core.Services);
-        await Task.Delay(services.ProduceThrottle, time, ct).ConfigureAwait(false);
         var (started, deliveries) = (time.GetTimestamp(), new List<Delivery>(batch.Count));
         var transaction = await _producer.BeginTransactionAsync(ct).ConfigureAwait(false);
         try

@@ -96,6 +96,23 @@ internal sealed class OutboxTable(DbContext context)
         );
     }
 
+    /// <summary>Tracks a row whose insertion was rolled back. It gets a new number.</summary>
+    internal void AddAgain(Row row)
+    {
+        row.Remove(Sequence);
+        context.Set<Row>(Name).Add(row);
+    }
+
+    /// <summary>Selects the ids of those saved rows that the table still has.</summary>
+    internal IQueryable<Guid> IdsAmong(List<Row> saved)
+    {
+        var numbers = saved.ConvertAll(static row => (long)row[Sequence]);
+        return Rows.Where(row => numbers.Contains(Property<long>(row, Sequence)))
+            .Select(static row => Property<Guid>(row, Id));
+    }
+
+    internal static Guid IdOf(Row row) => (Guid)row[Id];
+
     internal static string TopicOf(Row row) => (string)row[Topic];
 
     /// <summary>

@@ -5,7 +5,7 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 /// <summary>Checks and serializes records, and adds them to the contexts of one type. Thread-safe.</summary>
 internal sealed class OutboxWriter(OutputSerializer serializer, Database database, TimeProvider time)
 {
-    /// <summary>Null until the host has started, and if this process runs no relay.</summary>
+    /// <summary>Null until the host has started.</summary>
     internal RelayedTables? Relayed { get; set; }
 
     internal async Task<Guid> AddAsync<TKey, TValue>(
@@ -43,7 +43,7 @@ internal sealed class OutboxWriter(OutputSerializer serializer, Database databas
         if (Relayed is not null)
             await Relayed.CheckAsync(context, ct).ConfigureAwait(false);
         var now = time.GetUtcNow();
-        var id = pending.Ids.Next(now);
+        var id = pending.Ids.Next(now, record);
         UnsavedRecordsMonitor.Watch(context, pending, database);
         pending.Add(new OutboxTable(context).Add(id, record, partitioner, now.ToUnixTimeMilliseconds()));
         return id;

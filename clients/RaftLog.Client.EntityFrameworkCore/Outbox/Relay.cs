@@ -68,7 +68,23 @@ internal sealed class Relay(Database database, RaftLogClient client, OutboxOptio
             }
 
             await Task.Delay(pause, Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        } while (!stopping.IsCancellationRequested);
+        } while (!stopping.IsCancellationRequested || await AwaitsLeaseAsync(lease, abort.Token).ConfigureAwait(false));
+    }
+
+    /// <summary>
+    /// Keeps a stopping host from leaving records behind the lease of a crashed relay. Otherwise a job that runs for less
+    /// than the lease's timeout would never publish again.
+    /// </summary>
+    private async Task<bool> AwaitsLeaseAsync(RelayLease lease, CancellationToken ct)
+    {
+        if (!lease.MayBeAbandoned)
+            return false;
+        var oldest = database.UseAsync(context => new OutboxTable(context).ReadOldestAsync(ct));
+        await ((Task)oldest).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!oldest.IsCompletedSuccessfully || await oldest.ConfigureAwait(false) is null)
+            return false;
+        await Task.Delay(options.PollInterval, Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !ct.IsCancellationRequested;
     }
 
     private async Task TryLeadAsync(

@@ -35,6 +35,9 @@ internal sealed class RelayLease(string owner, TimeSpan timeout, TimeProvider ti
     /// </summary>
     internal List<Guid> PublishedIds { get; set; } = [];
 
+    /// <summary>True if another relay has the lease, and this one has never seen it renewed or released.</summary>
+    internal bool MayBeAbandoned { get; private set; }
+
     private TimeSpan UntilRenewal => (timeout / 3) - time.GetElapsedTime(_tokenSeenAt);
 
     internal static void Define(EntityTypeBuilder<Row> table)
@@ -59,14 +62,14 @@ internal sealed class RelayLease(string owner, TimeSpan timeout, TimeProvider ti
         }
 
         if ((Guid)row[Token] != _token)
-            (_token, _tokenSeenAt) = ((Guid)row[Token], time.GetTimestamp());
+            (MayBeAbandoned, _token, _tokenSeenAt) = (_token == Guid.Empty, (Guid)row[Token], time.GetTimestamp());
         if (
             row.GetValueOrDefault(Owner) is string other
             && other != owner
             && time.GetElapsedTime(_tokenSeenAt) < timeout
         )
             return false;
-        Outbox = (Guid)row[OutboxId];
+        (Outbox, MayBeAbandoned) = ((Guid)row[OutboxId], false);
         PublishedIds = [.. ((byte[])row[Published]).Chunk(GuidBytes).Select(static bytes => new Guid(bytes))];
         return await TryWriteAsync(context, owner, ct).ConfigureAwait(false);
     }

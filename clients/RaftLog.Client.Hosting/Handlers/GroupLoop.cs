@@ -34,7 +34,7 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
         _left = CancellationTokenSource.CreateLinkedTokenSource(shutdownTimeout);
         _consumer = client.CreateConsumer(ConsumerOptionsOf(stage.Source, shutdownTimeout));
         if (handler.Pipeline.CreateProgressStore?.Invoke(Options.GroupId) is { } store)
-            _guard = new(store, _consumer.Flow, handler.Status.Handler, handler.Log);
+            _guard = new(store, client, _consumer.Flow, handler.Status.Handler, handler.Log);
         var time = client.Options.TimeProvider;
         if (stage.Source is not null)
             _consumer.DueTimes = new(_consumer.Flow, timestamp => stage.DelayOf(timestamp, time.GetUtcNow()));
@@ -160,7 +160,6 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
                 group with
                 {
                     IsHosted = true,
-                    CommitTag = _handler.Pipeline.CreateProgressStore is null ? null : ProgressGuard.CommitTag,
                     OnFailure = e => _handler.Status.SetConsumeFailure(e.Message, WatchRecovery()),
                     OnPartialFailure = e =>
                         _handler.Status.SetPartialFailure(

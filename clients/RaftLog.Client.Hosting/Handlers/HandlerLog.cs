@@ -183,4 +183,11 @@ internal static partial class HandlerLog
         TopicPartition partition,
         long position
     );
+
+    [LoggerMessage(
+        219,
+        LogLevel.Warning,
+        "{Handler} cannot store its progress in the inbox's default database, so it would not repeat the effects that a database failover loses: {Reason}"
+    )]
+    internal static partial void ProgressNotStored(ILogger logger, string handler, string reason);
 }

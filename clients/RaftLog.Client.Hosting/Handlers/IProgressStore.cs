@@ -5,6 +5,11 @@ namespace RaftLog.Client.Hosting.Handlers;
 /// </summary>
 internal delegate IProgressStore ProgressStoreFactory(string group);
 
+/// <summary>Names a stored offset. Several clusters may have the same topics and groups.</summary>
+/// <param name="Cluster">The id of the group's first cluster, which a standby takes over with the offsets.</param>
+/// <param name="Partition">The partition.</param>
+internal readonly record struct ProgressKey(string Cluster, TopicPartition Partition);
+
 /// <summary>Keeps one group member's offsets in the database that has the effects of its records.</summary>
 internal interface IProgressStore
 {
@@ -12,12 +17,12 @@ internal interface IProgressStore
     Action? OnLoss { get; set; }
 
     /// <summary>Returns the offsets of those partitions that have one.</summary>
-    Task<Dictionary<TopicPartition, long>> ReadAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct);
+    Task<Dictionary<ProgressKey, long>> ReadAsync(IEnumerable<ProgressKey> partitions, CancellationToken ct);
 
     /// <summary>
     /// Stores the offsets of all owned partitions, unless the database has lost effects. Not thread-safe.
     /// </summary>
-    Task<bool> TryWriteAsync(Dictionary<TopicPartition, long> offsets, CancellationToken ct);
+    Task<bool> TryWriteAsync(Dictionary<ProgressKey, long> offsets, CancellationToken ct);
 
     /// <summary>Forgets the writes so far. Call while no attempt runs.</summary>
     void Reset();

@@ -9,15 +9,21 @@ namespace RaftLog.Client.Hosting.Handlers;
 /// The member goes back to the database's offsets, unless another client, such as an operator's, has set the group's.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
-internal sealed class ProgressGuard(IProgressStore store, ConsumerFlow flow, string handler, ILogger log)
+internal sealed class ProgressGuard(
+    IProgressStore store,
+    RaftLogClient client,
+    ConsumerFlow flow,
+    string handler,
+    ILogger log
+)
 {
-    /// <summary>Ends the metadata of the offsets that a guarded member commits.</summary>
-    internal const string CommitTag = "raftlog-inbox";
+    /// <summary>With a cluster id, ends the metadata of the offsets that the database has too.</summary>
+    private const string TagPrefix = "raftlog-inbox:";
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     private readonly SemaphoreSlim _lock = new(1);
-    private readonly HashSet<OwnedPartition> _compared = [];
+    private readonly Dictionary<OwnedPartition, ProgressKey> _compared = [];
     private TaskCompletionSource _loss = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Backoff? _backoff;
 
@@ -47,12 +53,21 @@ internal sealed class ProgressGuard(IProgressStore store, ConsumerFlow flow, str
     internal async ValueTask AssignAsync(PartitionsChange change, Func<ValueTask> callback, CancellationToken ct)
     {
         var assigned = change.Partitions.Select(name => flow.Owned[name]).ToList();
-        var resumed = assigned.FindAll(static each =>
-            each.StoredMetadata?.EndsWith(CommitTag, StringComparison.Ordinal) == true
-        );
-        await UseDatabaseAsync(token => GoBackAsync(resumed, LogLevel.Information, token), ct).ConfigureAwait(false);
+        var resumed = assigned.FindAll(static each => ClusterOf(each) is not null);
+        resumed.ForEach(static each => each.Tag = TagPrefix + ClusterOf(each));
+        if (resumed.Count > 0)
+            await UseDatabaseAsync(token => GoBackAsync(resumed, LogLevel.Information, token), ct)
+                .ConfigureAwait(false);
         await callback().ConfigureAwait(false);
-        await UseDatabaseAsync(token => WriteAsync(assigned, token), ct).ConfigureAwait(false);
+        try
+        {
+            await UseDatabaseAsync(token => WriteAsync(assigned, token), ct).ConfigureAwait(false);
+        }
+        catch (InvalidOperationException e) when (resumed.Count == 0)
+        {
+            // Middleware may choose each record's database, and the default one may lack the table.
+            HandlerLog.ProgressNotStored(log, handler, e.GetBaseException().Message);
+        }
     }
 
     /// <summary>After a failure, the next owner reads a few records again, and skips them.</summary>
@@ -61,6 +76,14 @@ internal sealed class ProgressGuard(IProgressStore store, ConsumerFlow flow, str
         using var limit = new CancellationTokenSource(HandlerService.FinalCleanupTimeout, Time);
         await LockAsync(ct => WriteAsync([], ct), limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    private static string? ClusterOf(OwnedPartition partition) =>
+        partition.StoredMetadata?.Split(TagPrefix) is [_, var cluster] ? cluster : null;
+
+    private ProgressKey KeyOf(OwnedPartition partition) =>
+        _compared.TryGetValue(partition, out var key)
+            ? key
+            : new(ClusterOf(partition) ?? client.ClusterId ?? "", partition.Id.Name);
 
     /// <summary>The attempts report an outage of the database.</summary>
     private async Task WritePeriodicallyAsync(CancellationToken ct)
@@ -74,20 +97,21 @@ internal sealed class ProgressGuard(IProgressStore store, ConsumerFlow flow, str
 
     private async Task WriteAsync(List<OwnedPartition> assigned, CancellationToken ct)
     {
-        _compared.UnionWith(assigned);
-        _compared.RemoveWhere(static each => each.IsUnassigned);
-        var offsets = _compared.ToDictionary(static each => each.Id.Name, static each => each.Committable);
-        if (
-            offsets.Count > 0
-            && !_loss.Task.IsCompleted
-            && !await store.TryWriteAsync(offsets, ct).ConfigureAwait(false)
-        )
+        assigned.ForEach(each => _compared[each] = KeyOf(each));
+        foreach (var partition in _compared.Keys.Where(static each => each.IsUnassigned))
+            _compared.Remove(partition);
+        if (_compared.Count == 0 || _loss.Task.IsCompleted)
+            return;
+        var offsets = _compared.ToDictionary(static each => each.Value, static each => each.Key.Committable);
+        if (!await store.TryWriteAsync(offsets, ct).ConfigureAwait(false))
             _loss.TrySetResult();
+        foreach (var (partition, key) in _compared)
+            partition.Tag = TagPrefix + key.Cluster;
     }
 
     private async Task GoBackAfterLossAsync(CancellationToken ct)
     {
-        await GoBackAsync([.. _compared.Where(static each => !each.IsUnassigned)], LogLevel.Warning, ct)
+        await GoBackAsync([.. _compared.Keys.Where(static each => !each.IsUnassigned)], LogLevel.Warning, ct)
             .ConfigureAwait(false);
         store.Reset();
         _loss = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -96,11 +120,11 @@ internal sealed class ProgressGuard(IProgressStore store, ConsumerFlow flow, str
 
     private async Task GoBackAsync(List<OwnedPartition> partitions, LogLevel level, CancellationToken ct)
     {
-        var stored = await store.ReadAsync(partitions.Select(static each => each.Id.Name), ct).ConfigureAwait(false);
+        var stored = await store.ReadAsync(partitions.Select(KeyOf), ct).ConfigureAwait(false);
         foreach (var partition in partitions)
         {
             var (name, position) = (partition.Id.Name, partition.Committable);
-            if (!stored.TryGetValue(name, out var offset))
+            if (!stored.TryGetValue(KeyOf(partition), out var offset))
             {
                 HandlerLog.ProgressMissing(log, handler, name, position);
             }

@@ -84,7 +84,7 @@ internal sealed class GroupOffsets(
             var owned = new OwnedPartition(partition, TopicIdOf(partition), offset, offset)
             {
                 StartAt = starts.Of(partition.Name),
-                Metadata = $"{starts.MetadataOf(partition.Topic)} {settings.CommitTag}".Trim(),
+                Metadata = starts.MetadataOf(partition.Topic),
                 StoredMetadata = stored?.Metadata,
             };
             if (stored is { Offset: > 0 })

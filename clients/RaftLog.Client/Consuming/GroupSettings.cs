@@ -27,9 +27,6 @@ internal sealed record GroupSettings(
     /// </summary>
     internal bool IsHosted { get; init; }
 
-    /// <summary>Ends the metadata of each committed offset; null for nothing.</summary>
-    internal string? CommitTag { get; init; }
-
     /// <summary>True to use the classic protocol even if the cluster supports KIP-848.</summary>
     internal bool IsClassic { get; init; }
 

@@ -43,7 +43,14 @@ internal sealed class OwnedPartition
     internal required Position StartAt { get; init; }
 
     /// <summary>The text that is committed with each offset.</summary>
-    internal required string Metadata { get; init; }
+    internal required string Metadata
+    {
+        get => Tag is { } tag ? $"{field} {tag}".TrimStart() : field;
+        init;
+    }
+
+    /// <summary>A hosted handler's addition to <see cref="Metadata"/>.</summary>
+    internal string? Tag { get; set; }
 
     /// <summary>The metadata of the offset that the group had at the assignment.</summary>
     internal string? StoredMetadata { get; init; }

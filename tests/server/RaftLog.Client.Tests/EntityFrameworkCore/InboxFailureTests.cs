@@ -1,5 +1,7 @@
 using System.Text;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using RaftLog.Client.EntityFrameworkCore;
 using RaftLog.Client.Hosting;
 using RaftLog.Primitives;
 using static RaftLog.Client.Tests.EntityFrameworkCore.InboxTests;
@@ -34,6 +36,110 @@ public class InboxFailureTests
             await StartAsync(scene);
 
         Assert.Equal(["kept", "lost", "last"], await scene.EffectsUntilAsync("last"));
+    }
+
+    [Fact]
+    public async Task A_new_owner_notices_the_loss_of_its_predecessors_effects_and_repeats_their_outbox_ids()
+    {
+        await using var scene = await Scene.StartAsync();
+        await scene.Broker.CreateTopicAsync("receipts", cancellationToken: Ct);
+        await SendAsync(scene, "kept");
+        var host = await StartAsync(scene, AddReceiptAsync);
+        await scene.EffectsUntilAsync("kept");
+        await scene.ExecuteAsync("""CREATE TABLE "Replica" AS SELECT * FROM "RaftLogInbox" """);
+        await SendAsync(scene, "lost");
+        await scene.EffectsUntilAsync("lost");
+        await host.StopAsync(Ct);
+        var isAssigned = false;
+        await StartAsync(scene, AddReceiptAsync, o =>
+            o.OnPartitionsAssigned = (_, _) => new(Task.FromResult(isAssigned = true))
+        );
+        await Waiting.UntilAsync(() => Volatile.Read(ref isAssigned));
+        await SendAsync(
+            scene,
+            "lost",
+            new() { Headers = [new("raftlog-origin", OriginOf((await scene.ReadRecordsAsync("orders", 2))[1]))] }
+        );
+        await Waiting.UntilAsync(async () =>
+            (await scene.Client.Admin.ListGroupOffsetsAsync("billing", Ct))[Orders] == 3
+        );
+
+        await FailOverAsync(scene);
+        await SendAsync(scene, "last");
+
+        Assert.Equal(["kept", "lost", "last"], await scene.EffectsUntilAsync("last"));
+        var receipts = await scene.ReadRecordsAsync("receipts", 4);
+        Assert.Equal(3, receipts.DistinctBy(static each => each.Headers.GetText(OutboxOptions.IdHeader)).Count());
+
+        static Task AddReceiptAsync(Shop shop) => shop.AddRecordAsync("receipts", "k", "receipt", ct: Ct);
+
+        static byte[] OriginOf(ConsumedRecord<string, string> record) =>
+            Encoding.UTF8.GetBytes($"0@{record.Offset}@{record.Timestamp.ToUnixTimeMilliseconds()}");
+    }
+
+    [Fact]
+    public async Task Two_clusters_with_the_same_names_keep_their_progress_apart()
+    {
+        await using var scene = await Scene.StartAsync();
+        await using var other = await Scene.StartAsync();
+        await SendAsync(scene, "first");
+        await SendAsync(other, "second");
+
+        await StartAsync(scene);
+        await scene.StartInstanceAsync(
+            static o => o.RunsRelay = false,
+            b =>
+                b.AddInbox<Shop>()
+                    .AddHandler<InboxTests.Records, string, string>(static o =>
+                        (o.GroupId, o.Topics) = ("billing", ["orders"])
+                    )
+                    .Services.PostConfigure<RaftLogClientOptions>(o =>
+                        o.BootstrapServers = other.Broker.BootstrapServers
+                    )
+        );
+
+        await scene.EffectsUntilAsync("first");
+        await scene.EffectsUntilAsync("second");
+        Assert.Equal(2, await scene.CountAsync("RaftLogInbox") - await scene.CountMarksAsync());
+    }
+
+    [Fact]
+    public async Task Middleware_may_choose_the_database_if_the_default_one_lacks_the_table()
+    {
+        await using var scene = await Scene.StartAsync();
+        await using var tenant = await Scene.StartAsync();
+        await scene.ExecuteAsync("""DROP TABLE "RaftLogInbox" """);
+        await SendAsync(scene, "tea");
+
+        await scene.StartInstanceAsync(isPooled: false, add: b =>
+            b.AddMiddleware<TenantChoice>()
+                .AddInbox<Shop>()
+                .AddHandler<InboxTests.Records, string, string>(static o =>
+                    (o.GroupId, o.Topics) = ("billing", ["orders"])
+                )
+                .Services.AddSingleton(tenant)
+        );
+
+        Assert.Equal(["tea"], await tenant.EffectsUntilAsync("tea"));
+    }
+
+    [Fact]
+    public async Task A_handler_sees_what_others_commit_after_the_inboxs_query()
+    {
+        Assert.SkipUnless(
+            Scene.HasServer,
+            "SQLite has one writer at a time; needs RAFTLOG_POSTGRES or RAFTLOG_MARIADB"
+        );
+        await using var scene = await Scene.StartAsync();
+        await SendAsync(scene, "tea");
+
+        await StartAsync(scene, async shop =>
+        {
+            await scene.ExecuteAsync("""INSERT INTO "Effects" ("Text") VALUES ('other')""");
+            shop.Add(new Effect { Text = $"saw {await shop.Effects.CountAsync(Ct)}" });
+        });
+
+        Assert.Contains("saw 1", await scene.EffectsUntilAsync("tea"));
     }
 
     [Fact]
@@ -127,14 +233,35 @@ public class InboxFailureTests
     }
 
     /// <summary>Puts the replica's rows in place of the inbox's, and removes the effect that it lacks.</summary>
-    private static Task FailOverAsync(Scene scene) =>
-        scene.ExecuteAsync(
-            """
-            BEGIN;
+    /// <summary>No transaction spans a failover, so a server must lock the table.</summary>
+    private static Task FailOverAsync(Scene scene)
+    {
+        var (begin, end) =
+            Scene.IsMySql ? ("""LOCK TABLES "RaftLogInbox" WRITE, "Effects" WRITE, "Replica" READ""", "UNLOCK TABLES")
+            : Scene.HasServer ? ("""BEGIN; LOCK TABLE "RaftLogInbox" """, "COMMIT")
+            : ("BEGIN", "COMMIT");
+        return scene.ExecuteAsync(
+            $"""
+            {begin};
             DELETE FROM "RaftLogInbox";
             INSERT INTO "RaftLogInbox" SELECT * FROM "Replica";
             DELETE FROM "Effects" WHERE "Text" = 'lost';
-            COMMIT
+            {end}
             """
         );
+    }
+
+    internal sealed class TenantChoice(Shop shop, Scene tenant) : IHandlerMiddleware
+    {
+        public async ValueTask InvokeAsync<TKey, TValue>(
+            HandlerContext<TKey, TValue> context,
+            Func<CancellationToken, ValueTask> next,
+            CancellationToken ct
+        )
+        {
+            await using (var other = tenant.OpenShop())
+                shop.Database.SetConnectionString(other.Database.GetConnectionString());
+            await next(ct);
+        }
+    }
 }

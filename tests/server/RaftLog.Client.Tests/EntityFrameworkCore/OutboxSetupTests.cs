@@ -66,11 +66,49 @@ public class OutboxSetupTests
     }
 
     [Fact]
-    public async Task A_record_for_a_database_without_a_relay_is_rejected()
+    public async Task A_connection_that_all_contexts_share_fails_the_startup()
+    {
+        Assert.SkipWhen(Scene.HasServer, "uses SQLite");
+        await using var scene = await Scene.StartAsync();
+        await using var shop = scene.OpenShop();
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            scene.StartInstanceAsync(database: o => o.UseSqlite(shop.Database.GetDbConnection()))
+        );
+
+        Assert.Contains("All contexts share one connection", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_failure_at_the_first_use_of_the_injected_outbox_does_not_last()
+    {
+        await using var scene = await Scene.StartAsync();
+        var isDown = new AsyncLocal<bool>();
+        var host = await scene.StartInstanceAsync(isPooled: false, database: _ =>
+            ObjectDisposedException.ThrowIf(isDown.Value, scene)
+        );
+        await using var scope = host.Services.CreateAsyncScope();
+        var outbox = scope.ServiceProvider.GetRequiredService<IOutbox>();
+        isDown.Value = true;
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => outbox.AddRecordAsync("orders", "k", "1", ct: Ct));
+        isDown.Value = false;
+
+        await outbox.AddRecordAsync("orders", "k", "2", ct: Ct);
+        await scope.ServiceProvider.GetRequiredService<Shop>().SaveChangesAsync(Ct);
+
+        Assert.Equal(["k:2"], await scene.ReadAsync("orders"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_record_for_a_database_without_a_relay_is_rejected(bool runsRelay)
     {
         await using var scene = await Scene.StartAsync();
         await using var tenant = await Scene.StartAsync();
-        await using var scope = (await scene.StartInstanceAsync(isPooled: false)).Services.CreateAsyncScope();
+        await using var scope = (
+            await scene.StartInstanceAsync(o => o.RunsRelay = runsRelay, isPooled: false)
+        ).Services.CreateAsyncScope();
         await using var tenantShop = tenant.OpenShop();
         var shop = scope.ServiceProvider.GetRequiredService<Shop>();
         shop.Database.SetConnectionString(tenantShop.Database.GetConnectionString());

@@ -96,6 +96,22 @@ public class RelayTakeoverTests
         Assert.Equal(["k:1", "k:2", "k:3"], await scene.ReadAsync("orders"));
     }
 
+    [Fact]
+    public async Task A_short_job_waits_for_the_lease_of_a_crashed_relay()
+    {
+        await using var scene = await Scene.StartAsync();
+        var crashed = await scene.StartInstanceAsync();
+        await Waiting.UntilAsync(async () => await scene.CountAsync("RaftLogOutboxLease") == 2);
+        await crashed.StopAsync(Ct);
+        await scene.ExecuteAsync("""UPDATE "RaftLogOutboxLease" SET "Owner" = 'crashed' WHERE "Id" = 1""");
+        var job = await scene.StartInstanceAsync(static o => o.LeaseTimeout = TimeSpan.FromSeconds(2));
+        await Scene.SaveAsync(job, "orders", "k:1");
+
+        await job.StopAsync(Ct);
+
+        Assert.Equal(0, await scene.CountAsync("RaftLogOutbox"));
+    }
+
     private static async Task TakeOverAsync(int point, bool crashes)
     {
         await using var scene = await Scene.StartAsync();

@@ -29,6 +29,8 @@ internal sealed class Scene : IAsyncDisposable
 
     internal static bool HasServer => (Postgres ?? MariaDb) is not null;
 
+    internal static bool IsMySql => MariaDb is not null;
+
     internal EmbeddedBroker Broker { get; }
 
     /// <summary>The warnings and errors of all instances.</summary>

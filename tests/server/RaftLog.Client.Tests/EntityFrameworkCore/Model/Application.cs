@@ -25,6 +25,7 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
     private readonly List<Unit> _wanted = [];
     private long _nextId = firstId + 2;
     private long? _savepoint;
+    private bool _hadRecordsAtSavepoint;
     private IDbContextTransaction? _transaction;
 
     /// <summary>True from a failure or a rollback until a save has succeeded.</summary>
@@ -32,6 +33,9 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
 
     /// <summary>True if the context may track a record that the application no longer wants.</summary>
     private bool _hasUnwantedRecord;
+
+    /// <summary>True from <c>DiscardRecords</c> until a save has succeeded.</summary>
+    private bool _hasDiscarded;
 
     private enum Change
     {
@@ -91,12 +95,12 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
 
     private async Task AddAsync()
     {
-        var unit = new Unit(_nextId++, (Change)_random.Next(_transaction is null ? 2 : 3));
-        var isEvent = unit.Change != Change.Statement && _random.Next(4) == 0;
-        Steps.Add($"add {unit}{(isEvent ? " as an event" : "")}");
+        var change = (Change)_random.Next(_transaction is null ? 2 : 3);
+        var unit = new Unit(_nextId++, change, IsEvent: change != Change.Statement && _random.Next(4) == 0);
+        Steps.Add($"add {unit}{(unit.IsEvent ? " as an event" : "")}");
         _wanted.Add(unit);
         await ApplyAsync(unit);
-        if (isEvent)
+        if (unit.IsEvent)
             faults.Events.Enqueue(unit.Id);
         else
             await AddRecordAsync(unit);
@@ -167,12 +171,23 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
         while (await TrySaveAsync(Fault.None) is { } failure)
         {
             Assert.IsType<DbUpdateConcurrencyException>(failure);
+            if (!_wanted.Exists(static unit => unit.Change == Change.Update))
+                await ReloadVersionAsync();
             await WithdrawAsync(static unit => unit.Change == Change.Update, repeats: true);
         }
     }
 
+    /// <summary>Gives up a new version that no unit needs. The outbox cannot tell that from a unit's change.</summary>
+    private async Task ReloadVersionAsync()
+    {
+        Steps.Add("reload the version");
+        await shop.Entry((await shop.Accounts.FindAsync(firstId))!).ReloadAsync();
+    }
+
     private async Task<Exception?> TrySaveAsync(Fault fault)
     {
+        Assert.True(Steps.Count < 20 * StepsMax, "The application follows the advice, and still cannot save.");
+
         // A synchronous save has no token, and reports no exception of an interceptor to anyone.
         var isAsync = fault is Fault.Cancellation or Fault.Validation || _random.Next(3) > 0;
         Steps.Add($"save{(isAsync ? "" : " synchronously")}, fault {fault}");
@@ -181,7 +196,7 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
             faults.Next = fault;
             _ = isAsync ? await shop.SaveChangesAsync() : SaveSynchronously();
             _wanted.Clear();
-            (_mayBeAmbiguous, _hasUnwantedRecord, HasForgottenRecord) = (false, false, false);
+            (_mayBeAmbiguous, _hasUnwantedRecord, _hasDiscarded, HasForgottenRecord) = (false, false, false, false);
             return null;
         }
         catch (InvalidOperationException e)
@@ -206,6 +221,13 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
     /// <summary>Follows the advice of the outbox's exception, with what only the application knows.</summary>
     private async Task ResolveAsync(InvalidOperationException error)
     {
+        if (error.Message.Contains("Call ChangeTracker.Clear()", StringComparison.Ordinal))
+        {
+            Assert.True(_hasDiscarded, $"Nothing was discarded: {error}");
+            await ClearAsync();
+            return;
+        }
+
         Assert.True(_mayBeAmbiguous, $"Nothing was ambiguous: {error}");
         (var keeps, _hasUnwantedRecord) = (!_hasUnwantedRecord && _random.Next(2) == 0, false);
         Steps.Add(keeps ? "keep the records" : "discard the records, and add the wanted ones");
@@ -217,14 +239,16 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
         }
 
         shop.DiscardRecords();
+        _hasDiscarded = true;
         await AddWantedRecordsAsync();
     }
 
+    /// <summary>The application cannot raise an event again that the interceptor has taken.</summary>
     private async Task AddWantedRecordsAsync()
     {
-        faults.Events.Clear();
-        HasForgottenRecord = _wanted.Count > 0;
-        foreach (var unit in _wanted)
+        var units = _wanted.FindAll(static unit => !unit.IsEvent);
+        HasForgottenRecord = units.Count > 0;
+        foreach (var unit in units)
             await Faults.AddRecordAsync(shop, unit.Id);
     }
 
@@ -247,14 +271,19 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
         foreach (var unit in units)
         {
             var entry = shop.Entry((await shop.Accounts.FindAsync(unit.Change == Change.Update ? firstId : unit.Id))!);
-            if (unit.Change == Change.Update)
-                await entry.ReloadAsync();
-            else
+            if (unit.Change != Change.Update)
+            {
                 entry.State = EntityState.Detached;
+                continue;
+            }
+
+            await entry.ReloadAsync();
+            if (_random.Next(2) == 0)
+                entry.Entity.Version = Guid.NewGuid();
         }
 
         Forget(selects);
-        foreach (var unit in repeats ? units : [])
+        foreach (var unit in repeats ? units.ConvertAll(static each => each with { IsEvent = false }) : [])
         {
             _wanted.Add(unit);
             await ApplyAsync(unit);
@@ -330,6 +359,9 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
         {
             Steps.Add("roll back to the savepoint");
             await _transaction!.RollbackToSavepointAsync("s");
+
+            // A record from before the savepoint returns if it was saved, unlike its unit's tracked change.
+            _hasUnwantedRecord |= _hadRecordsAtSavepoint;
             await HandleRollbackAsync(unit => unit.Id >= first);
             return;
         }
@@ -339,7 +371,7 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
             await SaveAsync();
         Steps.Add("create a savepoint");
         await _transaction!.CreateSavepointAsync("s");
-        _savepoint = _nextId;
+        (_savepoint, _hadRecordsAtSavepoint) = (_nextId, MayHaveRecords);
     }
 
     /// <summary>
@@ -373,22 +405,26 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
 
     private async Task UseScopeAsync()
     {
-        var (first, completes) = (_nextId, _random.Next(2) == 0);
-        using (var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+        var (first, completes, hasFailed) = (_nextId, _random.Next(2) == 0, false);
+        try
         {
+            using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
             Steps.Add($"begin a scope that {(completes ? "completes" : "fails")}");
             await AddAsync();
-            if (_random.Next(2) == 0)
-                await SaveAsync();
+            hasFailed = _random.Next(2) == 0 && await TrySaveAsync(Fault.None) is not null;
             if (completes)
                 scope.Complete();
+        }
+        catch (TransactionAbortedException) when (hasFailed)
+        {
+            completes = false;
         }
 
         if (!completes)
             await HandleRollbackAsync(unit => unit.Id >= first);
     }
 
-    private sealed record Unit(long Id, Change Change)
+    private sealed record Unit(long Id, Change Change, bool IsEvent = false)
     {
         public override string ToString() => $"{Change} {Id % IdsPerRun}";
     }

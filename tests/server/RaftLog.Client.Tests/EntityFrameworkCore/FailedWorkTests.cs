@@ -1,0 +1,175 @@
+using System.Transactions;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using RaftLog.Client.EntityFrameworkCore;
+using RaftLog.Client.Tests.EntityFrameworkCore.Model;
+
+namespace RaftLog.Client.Tests.EntityFrameworkCore;
+
+/// <summary>The failures of a unit of work that <see cref="OutboxModelTests"/> does not generate.</summary>
+public class FailedWorkTests
+{
+    private readonly Faults _faults = new();
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task After_a_conflict_only_the_applications_own_values_keep_their_record(bool databaseWins) =>
+        RunAsync(databaseWins ? [] : ["k:1"], async shop =>
+        {
+            var account = shop.Attach(new Account { Id = 1, Version = Guid.NewGuid() });
+            account.Entity.Entries = "new";
+            await Faults.AddRecordAsync(shop, 1);
+            await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => shop.SaveChangesAsync(Ct));
+
+            var stored = (await account.GetDatabaseValuesAsync(Ct))!;
+            account.OriginalValues.SetValues(stored);
+            if (databaseWins)
+                account.CurrentValues.SetValues(stored);
+
+            await (databaseWins ? AssertInDoubtAsync(shop) : shop.SaveChangesAsync(Ct));
+        });
+
+    [Theory]
+    [InlineData("before")]
+    [InlineData("after")]
+    public Task A_record_that_precedes_a_savepoint_is_not_lost_with_it(string savepoint) =>
+        RunAsync(["k:1"], async shop =>
+        {
+            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            await Faults.AddRecordAsync(shop, 1);
+            await transaction.CreateSavepointAsync("before", Ct);
+            await shop.SaveChangesAsync(Ct);
+            await transaction.CreateSavepointAsync("after", Ct);
+
+            await transaction.RollbackToSavepointAsync(savepoint, Ct);
+
+            if (savepoint == "before")
+            {
+                await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync(Ct));
+                await AssertInDoubtAsync(shop);
+                shop.KeepRecords();
+            }
+
+            await shop.SaveChangesAsync(Ct);
+            await transaction.CommitAsync(Ct);
+        });
+
+    [Fact]
+    public Task A_rollback_to_a_savepoint_counts_after_an_interceptor_has_thrown() => RunAsync([], async shop =>
+        {
+            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            await transaction.CreateSavepointAsync("s", Ct);
+            await Faults.AddRecordAsync(shop, 1);
+            _faults.Next = Fault.Validation;
+            await Assert.ThrowsAsync<FormatException>(() => shop.SaveChangesAsync(Ct));
+            _faults.Next = Fault.None;
+
+            await transaction.RollbackToSavepointAsync("s", Ct);
+
+            await AssertInDoubtAsync(shop);
+        });
+
+    [Fact]
+    public Task A_scope_that_fails_after_a_record_was_added_puts_it_in_doubt() => RunAsync([], async shop =>
+        {
+            await Faults.AddRecordAsync(shop, 1);
+
+            using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+                await shop.Accounts.ExecuteDeleteAsync(Ct);
+
+            await AssertInDoubtAsync(shop);
+        });
+
+    [Fact]
+    public Task A_transaction_that_is_repeated_with_unaccepted_changes_stores_their_events_once() =>
+        RunAsync(["k:1"], async shop =>
+        {
+            shop.Add(new Effect { Text = "placed" });
+            _faults.Events.Enqueue(1);
+            foreach (var commits in (bool[])[false, true])
+            {
+                await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+                await shop.SaveChangesAsync(acceptAllChangesOnSuccess: false, Ct);
+                await (commits ? transaction.CommitAsync(Ct) : transaction.RollbackAsync(Ct));
+            }
+        });
+
+    [Fact]
+    public Task A_failed_save_that_no_savepoint_has_undone_cannot_commit() => RunAsync([], async shop =>
+        {
+            shop.Database.AutoSavepointsEnabled = false;
+            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            shop.Attach(new Account { Id = 1, Version = Guid.NewGuid() }).Entity.Entries = "new";
+            await Faults.AddRecordAsync(shop, 1);
+            await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => shop.SaveChangesAsync(Ct));
+            shop.ChangeTracker.Clear();
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync(Ct));
+        });
+
+    [Fact]
+    public Task A_transaction_with_other_work_is_no_repeat_of_one_that_has_rolled_back() =>
+        RunAsync(
+            [],
+            async shop =>
+            {
+                await Faults.AddRecordAsync(shop, 1);
+                await using var failed = await shop.Database.BeginTransactionAsync(Ct);
+            },
+            async shop =>
+            {
+                await using var audit = await shop.Database.BeginTransactionAsync(Ct);
+                shop.Add(new Account { Id = 2 });
+                await AssertInDoubtAsync(shop);
+            }
+        );
+
+    [Fact]
+    public Task Nothing_commits_by_itself_after_a_deadlock()
+    {
+        Assert.SkipUnless(Scene.IsMySql, "only MySQL continues after a deadlock; needs RAFTLOG_MARIADB");
+        return RunAsync([], async shop =>
+        {
+            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            await Assert.ThrowsAnyAsync<System.Data.Common.DbException>(() =>
+                shop.Database.ExecuteSqlRawAsync("ROLLBACK; SIGNAL SQLSTATE '40001' SET MYSQL_ERRNO = 1213", Ct)
+            );
+            await Faults.AddRecordAsync(shop, 1);
+
+            var failure = await Assert.ThrowsAnyAsync<Exception>(() => shop.SaveChangesAsync(Ct));
+
+            Assert.Contains("A deadlock has rolled the transaction back", $"{failure}", StringComparison.Ordinal);
+        });
+    }
+
+    private static async Task AssertInDoubtAsync(Shop shop)
+    {
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
+        Assert.Contains("may belong to work that has failed", failure.Message, StringComparison.Ordinal);
+    }
+
+    private async Task RunAsync(string[] published, params Func<Shop, Task>[] steps)
+    {
+        await using var scene = await Scene.StartAsync();
+        await scene.ExecuteAsync($"""INSERT INTO "Accounts" VALUES (1, '', '{Guid.Empty}')""");
+        var writer = await scene.StartInstanceAsync(
+            static o => o.RunsRelay = false,
+            database: o =>
+                o.AddInterceptors(_faults)
+                    .ConfigureWarnings(static w => w.Ignore(RelationalEventId.AmbientTransactionWarning))
+        );
+        await using (var scope = writer.Services.CreateAsyncScope())
+        {
+            var shop = scope.ServiceProvider.GetRequiredService<Shop>();
+            foreach (var step in steps)
+                await shop.Database.CreateExecutionStrategy().ExecuteAsync(() => step(shop));
+        }
+
+        await scene.StartInstanceAsync();
+        Assert.Equal(published, await scene.ReadAsync("orders"));
+    }
+}
