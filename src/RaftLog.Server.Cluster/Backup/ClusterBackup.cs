@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
@@ -36,6 +37,9 @@ internal sealed class ClusterBackup
     private readonly HistoryRecords _records;
     private readonly BackupSweeper _sweeper;
     private readonly SourceSurvey _sources;
+
+    /// <summary>The id of each subject's verification that has outlasted its call.</summary>
+    private readonly ConcurrentDictionary<Guid, Guid> _runningChecks = [];
     private long? _sweptAt;
     private long? _surveyedAt;
 
@@ -101,6 +105,25 @@ internal sealed class ClusterBackup
             _time
         ).RunAsync(order, cancellationToken);
 
+    /// <summary>
+    /// Backs up partitions and reads all their objects back, before another copy of their records is given up. Returns
+    /// those that are incomplete. The next call for the subject continues a verification that is still running.
+    /// </summary>
+    /// <param name="subject">A topic id; empty for the cluster.</param>
+    /// <param name="partitions">The partitions; null for all.</param>
+    internal async Task<IReadOnlyList<PartitionUpload>> VerifyAsync(
+        Guid subject,
+        IReadOnlyList<PartitionId>? partitions,
+        CancellationToken cancellationToken
+    )
+    {
+        var id = _runningChecks.GetOrAdd(subject, _ => _cluster.NewTopicId());
+        var verdict = await BackUpAsync(new(id, VerifiesChecksums: true, partitions), cancellationToken);
+        if (!verdict.Incomplete.Any(static each => each.IsRunning))
+            _runningChecks.TryRemove(subject, out _);
+        return verdict.Incomplete;
+    }
+
     internal Task<BackupHistories> ReadHistoriesAsync()
     {
         Folder.EndLease();
@@ -115,18 +138,7 @@ internal sealed class ClusterBackup
     {
         await PublishHistoryAsync(cancellationToken);
         await _cluster.DecideAsync(static machine => BackupDecisions.Detach(machine.Image), cancellationToken);
-        var copying = (await Progress.AskAsync(cancellationToken)).Sum(static broker =>
-            broker.Leaders.Count(static leader => leader.IsDetaching)
-        );
-        IReadOnlyList<PartitionUpload> incomplete = [];
-        if (copying == 0)
-        {
-            incomplete = (await BackUpAsync(new UploadOrder(), cancellationToken)).Incomplete;
-            await _sources.RunAsync(cancellationToken);
-            await Publisher.PublishAsync(cancellationToken);
-        }
-
-        return new DetachState([.. _cluster.Image.Backup?.Sources ?? []], copying, incomplete);
+        return await ReleaseCopiedSourcesAsync(cancellationToken);
     }
 
     /// <summary>On the controller, uploads the metadata before an operation that records dependencies.</summary>
@@ -139,6 +151,21 @@ internal sealed class ClusterBackup
                 BackupDecisions.NeedsHistoryLevel(_cluster.Image)
             );
 
+    private async Task<DetachState> ReleaseCopiedSourcesAsync(CancellationToken cancellationToken)
+    {
+        var copying = (await Progress.AskAsync(cancellationToken)).Sum(static broker =>
+            broker.Leaders.Count(static leader => leader.IsDetaching)
+        );
+        var incomplete = copying == 0 ? await VerifyAsync(Guid.Empty, partitions: null, cancellationToken) : [];
+        if (copying == 0 && incomplete.Count == 0)
+        {
+            await _sources.RunAsync(cancellationToken);
+            await Publisher.PublishAsync(cancellationToken);
+        }
+
+        return new DetachState([.. _cluster.Image.Backup?.Sources ?? []], copying, incomplete);
+    }
+
     private async Task SweepIfDueAsync(CancellationToken stopping)
     {
         if (
@@ -150,7 +177,11 @@ internal sealed class ClusterBackup
         )
             return;
         _sweptAt = _time.GetTimestamp();
-        if (backup.IsDetaching || !backup.TopicOrigins.IsEmpty || IsDue(_surveyedAt, Storage.Options.LongDelay))
+        if (backup.IsDetaching)
+        {
+            await ReleaseCopiedSourcesAsync(stopping);
+        }
+        else if (!backup.TopicOrigins.IsEmpty || IsDue(_surveyedAt, Storage.Options.LongDelay))
         {
             await _sources.RunAsync(stopping);
             _surveyedAt = _sweptAt;

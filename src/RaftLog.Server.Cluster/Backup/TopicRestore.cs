@@ -63,7 +63,12 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
 
         // What the running partitions have not uploaded yet would be missing, and with a replacement also lost.
         var isLive = isOwn && cluster.Image.TopicsById.ContainsKey(topic.Id);
-        var uploads = await UploadAsync(isLive ? topic : null, existing);
+        var uploads = await UploadAsync(isLive ? topic : null, existing, order.IsDryRun);
+        if (existing is not null && uploads.Any(static each => each.IsRunning))
+            throw new BackupException(
+                ErrorCode.PolicyViolation,
+                $"The backup of topic '{existing.Name}' is still being uploaded or verified. Repeat this command to wait for that."
+            );
         if (isLive && order.BeforeMs is null)
             (metadata, topic) = await new BackedUpTopics(backup, order.From).FindAsync(
                 order.Topic,
@@ -240,19 +245,28 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         };
     }
 
-    /// <summary>Backs up the partitions that have a leader, and returns those that remain incomplete.</summary>
-    private async Task<IReadOnlyList<PartitionUpload>> UploadAsync(params TopicImage?[] topics)
+    /// <summary>
+    /// Backs up the partitions that have a leader, and returns those that remain incomplete. A replacement deletes the
+    /// replicas from which a corrupt object could be repaired, so it reads the objects back.
+    /// </summary>
+    private async Task<IReadOnlyList<PartitionUpload>> UploadAsync(
+        TopicImage? restored,
+        TopicImage? replaced,
+        bool isDryRun
+    )
     {
         var reporting = await backup.Progress.ReadLeadersAsync();
         List<PartitionId> led =
         [
             .. reporting
                 .Select(static each => each.Partition)
-                .Where(id => topics.Any(topic => topic?.Id == id.Topic))
+                .Where(id => id.Topic == restored?.Id || id.Topic == replaced?.Id)
                 .Distinct(),
         ];
-        return led.Count == 0
-            ? []
+        if (led.Count == 0)
+            return [];
+        return replaced is not null && !isDryRun
+            ? await backup.VerifyAsync(replaced.Id, led, CancellationToken.None)
             : (await backup.BackUpAsync(new UploadOrder(Partitions: led), CancellationToken.None)).Incomplete;
     }
 

@@ -126,6 +126,34 @@ public class ClusterRestoreTests
     }
 
     [Fact]
+    public async Task A_detach_keeps_the_source_if_the_store_corrupts_the_copies()
+    {
+        var (store, _) = await LoseAsync();
+        var source = store.Store.Objects.Keys.First().Split('/')[0];
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+        var shell = live.PlainAdministrator();
+        await shell.DoAsync("cluster restore");
+        store.Store.Intercept = (_, effect, _) =>
+        {
+            lock (store.Store.Objects)
+            {
+                var before = store.Store.Objects.Keys;
+                effect();
+                foreach (
+                    var key in store
+                        .Store.Objects.Keys.Except(before)
+                        .Where(static key => key.EndsWith(".log", StringComparison.Ordinal))
+                )
+                    store.Store.Objects[key][^1] ^= 1;
+            }
+
+            return Task.CompletedTask;
+        };
+
+        (await shell.RunAsync("cluster detach")).Fails(ExitCode.Failed, $"still needs {source}");
+    }
+
+    [Fact]
     public async Task A_running_cluster_that_is_taken_over_continues_in_a_new_folder()
     {
         var store = new TestObjectStore();
