@@ -104,7 +104,7 @@ internal sealed class NoLeaderCause
         return _voters.TrueForAll(voter => voter.IsWitness || _partition.IsLost(voter))
             ? "Start one of the partition's brokers with its original data directory. If all those directories are lost, "
                 + (
-                    _partition.Snapshot.Image.Backup is null
+                    !RestoreCommands.CanReplace(_partition.Snapshot.Image, _partition.Topic)
                         ? $"restart the partition empty: raftlog partition elect-leader {Phrases.ShellArgument($"{_partition.Name}")} --unclean"
                         : $"restore the topic from its backup: {RestoreCommands.Replace(_partition.Topic.Name, _partition.Id.Partition)}"
                 )

@@ -1,5 +1,6 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
+using RaftLog.Primitives;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Objects;
 
@@ -16,11 +17,13 @@ internal sealed class BackupComparison(RemoteStorage storage, MetadataImage imag
     /// <summary>Returns the reason to stop, with the next step; null if the backup has nothing more.</summary>
     internal async Task<string?> FindObjectionAsync(ReplicaLog survivor)
     {
-        // A coordinator's partition cannot be restored alone, and groups only repeat the records of lost commits.
+        // A coordinator's partition cannot be restored alone. Groups only repeat the records of lost commits, but can
+        // skip records if all their offsets are lost.
         if (
             image.Backup is not { } backup
             || !image.TryGetTopic(survivor.Group.TopicId, out var topic)
-            || topic.Name is TopicNames.ConsumerOffsets or TopicNames.TransactionState
+            || topic.Name == TopicNames.TransactionState
+            || (topic.Name == TopicNames.ConsumerOffsets && survivor.End > Offset.Zero)
         )
             return null;
         try
@@ -48,12 +51,18 @@ internal sealed class BackupComparison(RemoteStorage storage, MetadataImage imag
             var missing = stored.FirstMissingIn(survivor.LastTerm, survivor.End);
             if (wasAbandoned || stored.EndOffset <= missing || stored.EndOffset <= stored.StartOffset)
                 return null;
-            var restore =
-                topic.IsInternal
-                    ? $"To save them, restore backup {folder} into a scratch cluster. Then elect with --force, and copy the lost schemas with 'raftlog schema import'."
-                : folder == backup.Id
-                    ? $"Restore them instead: '{RestoreCommands.Replace(topic.Name, index)}'. To elect without them, add --force."
-                : $"Save them first: '{RestoreCommands.Save(topic.Name, folder)}'. Then elect with --force.";
+            var restore = topic.Name switch
+            {
+                TopicNames.ConsumerOffsets =>
+                    $"To save the groups' offsets, restore backup {folder} into a scratch cluster. Then stop the groups, elect with --force, and set their offsets with 'raftlog group seek'.",
+                _ when topic.IsInternal =>
+                    $"To save them, restore backup {folder} into a scratch cluster. Then elect with --force, and copy the lost schemas with 'raftlog schema import'.",
+                _ when topic.IsMirrored =>
+                    $"The mirror copies them again if its source still has them. Otherwise, save them first: '{RestoreCommands.Save(topic.Name, folder)}'. Then elect with --force.",
+                _ when folder == backup.Id =>
+                    $"Restore them instead: '{RestoreCommands.Replace(topic.Name, index)}'. To elect without them, add --force.",
+                _ => $"Save them first: '{RestoreCommands.Save(topic.Name, folder)}'. Then elect with --force.",
+            };
             return $"The election would lose offsets {missing} to {stored.EndOffset - 1}, which the backup has. {restore}";
         }
 

@@ -393,6 +393,44 @@ public sealed class ElectionLossTests
         });
 
     [Fact]
+    public Task A_replacement_repairs_a_corrupt_object_before_it_deletes_the_replicas() =>
+        SimulateAsync(async () =>
+        {
+            await StartStandaloneAsync();
+            await Cluster.ProduceAsync(Output.Topic, "intact");
+            var backup = await BackUpAsync();
+            foreach (
+                var (_, content) in _store.Objects.Where(static each =>
+                    each.Key.EndsWith(".log", StringComparison.Ordinal)
+                )
+            )
+                content[content.Length / 2] ^= 1;
+
+            await RestoreAsync(backup, new(Output.Topic, Replace: true));
+
+            Assert.Equal(["intact"], await ReadAsync());
+        });
+
+    [Fact]
+    public Task An_election_stops_if_only_the_backup_has_the_offsets_of_groups() =>
+        SimulateAsync(async () =>
+        {
+            _hasBucket = true;
+            await StartAsync(Safe, Safe, isV2: true);
+            var offsets = new TopicPartition(TopicNames.ConsumerOffsets, 0);
+            await Cluster.Operator.CommitAsync("g", Output, 0);
+            await Cluster.MoveAsync(offsets, [4]);
+            await BackUpAsync();
+            await Cluster.LoseAsync(4);
+            Cluster.Wipe(4);
+            await StartBrokerAsync(4);
+
+            var result = await ElectAsync(offsets, ErrorCode.PolicyViolation);
+
+            Assert.Contains("To save the groups' offsets", result.ErrorMessage, StringComparison.Ordinal);
+        });
+
+    [Fact]
     public Task A_standalone_broker_names_the_transactions_that_a_replacement_drops() =>
         SimulateAsync(async () =>
         {

@@ -72,7 +72,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey,
             return Reject(
                 "Only empty replicas are available: start a broker with its original data directory, "
                     + (
-                        image.Backup is null || topic.IsInternal
+                        !RestoreCommands.CanReplace(image, topic)
                             ? ""
                             : $"restore the backup with '{RestoreCommands.Replace(topic.Name, partition.Index)}', "
                     )
@@ -129,7 +129,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey,
     private string AdviseWithoutLog(TopicImage topic, PartitionImage partition) =>
         " Restore a replica's directory and restart its broker, or "
         + (
-            image.Backup is null
+            !RestoreCommands.CanReplace(image, topic)
                 ? "save the other partitions with 'raftlog consume -p N --until end -o jsonl', and create the topic again."
                 : $"restore the backup with '{RestoreCommands.Replace(topic.Name, partition.Index)}'."
         );
