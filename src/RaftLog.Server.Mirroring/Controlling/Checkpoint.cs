@@ -29,4 +29,8 @@ internal sealed record Checkpoint(
 /// <summary>The high watermarks of a source.</summary>
 /// <param name="Known">The ends that were read.</param>
 /// <param name="Unknown">The problems of the other partitions, each for one partition.</param>
-internal sealed record SourceEnds(Dictionary<TopicPartition, long> Known, List<MirrorProblem> Unknown);
+internal sealed record SourceEnds(Dictionary<TopicPartition, long> Known, List<MirrorProblem> Unknown)
+{
+    /// <summary>The partitions' leader epochs before the checkpoint's first read.</summary>
+    internal Dictionary<TopicPartition, int> Epochs { get; init; } = [];
+}

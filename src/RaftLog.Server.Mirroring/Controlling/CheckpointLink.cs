@@ -53,7 +53,34 @@ internal sealed class CheckpointLink(
             .Except(mirrored.Select(static topic => topic.Name));
         var ends = await follower.ReadOffsetsAsync(metadata, mirrored, uncreated, SourceLeaders.Latest, ct);
         LastEnds = ends.Known;
-        return ends;
+        return ends with { Epochs = Round.Metadata.EpochsOf(ends.Known.Keys) };
+    }
+
+    public async Task<bool> StillHasAsync(SourceEnds ends, CancellationToken ct)
+    {
+        var metadata = await follower.ReadMetadataAsync(Round.Mirror, ct);
+        var elected =
+            from now in metadata.EpochsOf(ends.Epochs.Keys)
+            where now.Value != ends.Epochs[now.Key] && ends.Known[now.Key] > 0
+            let leader = metadata.FindLeader(now.Key, new(source.Name, Guid.Empty)).Leader
+            group (now.Key, leader) by leader?.Broker;
+        foreach (var led in elected)
+        {
+            if (led.Key is null)
+                return false;
+            var found = await source.Leaders.FindEpochEndsAsync(
+                [
+                    .. led.Select(each =>
+                        (new SourcePartition(each.Key, Guid.Empty, each.leader!), ends.Epochs[each.Key])
+                    ),
+                ], // It has a broker.
+                ct
+            );
+            if (!led.All(each => found.GetValueOrDefault(each.Key)?.EndOffset >= ends.Known[each.Key]))
+                return false;
+        }
+
+        return true;
     }
 
     public Task<MirrorReports> GatherAsync(CancellationToken ct) => calls.GatherAsync(ct);

@@ -170,6 +170,14 @@ internal sealed class Checkpoints(string mirror, ICheckpointSource source, IChec
             _progress = (sum, target.NowMs);
         if (_awaited.Count > 0)
             return;
+
+        // The copy may have reached the ends with the records that replaced those of the positions.
+        if (!await source.StillHasAsync(checkpoint.Ends, ct))
+        {
+            _pending = null;
+            return;
+        }
+
         _writeProblems = await ApplyAsync(target, checkpoint, reports, ct);
         var failed = _writeProblems.SelectMany(static each => each.Resources).ToHashSet();
         (_pending, GroupsReadAtMs) = (null, checkpoint.ReadAtMs);

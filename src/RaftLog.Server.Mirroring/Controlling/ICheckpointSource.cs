@@ -10,4 +10,7 @@ internal interface ICheckpointSource
 
     /// <summary>Covers every topic and partition that the mirror selects at this moment.</summary>
     Task<SourceEnds> ReadEndsAsync(CancellationToken ct);
+
+    /// <summary>False if a later leader may have other records below these ends.</summary>
+    Task<bool> StillHasAsync(SourceEnds ends, CancellationToken ct);
 }

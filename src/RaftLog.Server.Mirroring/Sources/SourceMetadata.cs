@@ -53,6 +53,10 @@ internal sealed class SourceMetadata(MetadataResponse response)
 
     internal int PartitionCountOf(string topic) => _topics.GetValueOrDefault(topic)?.Partitions.Count ?? 0;
 
+    /// <summary>Omits the partitions that the source lacks.</summary>
+    internal Dictionary<TopicPartition, int> EpochsOf(IEnumerable<TopicPartition> names) =>
+        names.Where(_partitions.ContainsKey).ToDictionary(static name => name, name => _partitions[name].LeaderEpoch);
+
     /// <summary>Adds the topics of a later response.</summary>
     internal SourceMetadata With(SourceMetadata later) =>
         new(

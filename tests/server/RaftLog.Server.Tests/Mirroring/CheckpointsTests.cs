@@ -24,6 +24,16 @@ public sealed class CheckpointsTests
         Assert.Equal(isStored, clusters.HasPositions);
     }
 
+    [Fact]
+    public async Task Positions_are_not_stored_after_an_election_has_replaced_their_records()
+    {
+        var clusters = new EmptyStandby(sourceEnd: 0) { HasLostRecords = true };
+
+        await new Checkpoints("primary", clusters, clusters).RunAsync(TestContext.Current.CancellationToken);
+
+        Assert.False(clusters.HasPositions);
+    }
+
     /// <summary>A standby without topics, whose source has one partition.</summary>
     private sealed class EmptyStandby(long sourceEnd) : ICheckpointSource, ICheckpointTarget
     {
@@ -32,6 +42,8 @@ public sealed class CheckpointsTests
         public long NowMs => 1000;
 
         public long? SchemasCopiedAtMs => NowMs;
+
+        internal bool HasLostRecords { get; init; }
 
         internal bool HasPositions { get; private set; }
 
@@ -43,6 +55,8 @@ public sealed class CheckpointsTests
 
         public Task<SourceEnds> ReadEndsAsync(CancellationToken ct) =>
             Task.FromResult(new SourceEnds(new() { [new("results", 0)] = sourceEnd }, []));
+
+        public Task<bool> StillHasAsync(SourceEnds ends, CancellationToken ct) => Task.FromResult(!HasLostRecords);
 
         public Task<MirrorReports> GatherAsync(CancellationToken ct) => Task.FromResult(new MirrorReports([], []));
 
