@@ -54,6 +54,13 @@ internal sealed class CopyProgress(long nowMs)
             _sourceEnd = (sourceEnd, seenAtMs);
     }
 
+    /// <summary>Records that the source no longer has the topic whose end was seen.</summary>
+    internal void ForgetSourceEnd()
+    {
+        lock (_gate)
+            _sourceEnd = null;
+    }
+
     /// <summary>Records that the logs must be compared before the copy counts as following the source.</summary>
     internal void Interrupted()
     {

@@ -180,6 +180,11 @@ internal sealed class SourceCopier(SourceCluster source, CopyMemory memory, Mirr
         {
             if (ends.TryGetValue(led.Partition.Name, out var found) && found.Problem is null)
                 ProgressOf(led).Saw(found.Offset, services.NowMs);
+            else if (
+                metadata.FindLeader(led.Partition.Name, led.Origin).Problem is var problem
+                && (problem == Problems.Deleted || problem == Problems.Recreated)
+            )
+                ProgressOf(led).ForgetSourceEnd();
         }
     }
 

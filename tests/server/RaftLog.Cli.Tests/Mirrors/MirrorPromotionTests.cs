@@ -147,7 +147,7 @@ public class MirrorPromotionTests
 
     [Fact]
     [Slow(SlowBecause.RealTime)]
-    public async Task A_producer_that_was_forgotten_at_the_source_is_reported()
+    public async Task A_producer_that_was_forgotten_at_the_source_is_reported_until_its_topic_is_deleted()
     {
         await using var pair = await MirrorPair.StartAsync();
         await pair.CreateAsync("orders", records: 2);
@@ -162,6 +162,10 @@ public class MirrorPromotionTests
         await ExplainOutput.ByAsync(pair.AtTarget, "partition orders-0", "mirrorSourceAhead");
         Assert.Equal(2, (await MirrorPair.ReadAsync(pair.Target, "orders")).Count);
         await pair.AssertCopiedAsync("payments");
+        await pair.AtSource.DoAsync("topic delete orders --yes");
+        await pair.AtTarget.UntilAsync("mirror status -o json", static outcome =>
+            outcome.Items is [var mirror] && !MirrorPair.CodesOf(mirror).Contains("sourceAhead")
+        );
     }
 
     [Fact]
