@@ -81,7 +81,7 @@ internal static partial class GroupLog
     [LoggerMessage(
         4232,
         LogLevel.Warning,
-        "Group {Group}: offset commit for {Partition} rejected, because client {ClientId} may have its position from before a restore or an unclean election. If this repeats, restart that client, or set the offset with 'raftlog group seek'"
+        "Group {Group}: offset commit for {Partition} rejected, because client {ClientId} may have its position from before a restore or an unclean election. If this repeats, restart that client. If it does not fetch its offsets, check its position, and set the offset with 'raftlog group seek'"
     )]
     internal static partial void CommitFenced(ILogger logger, string group, TopicPartition partition, string clientId);
 

@@ -44,7 +44,7 @@ internal sealed class CopyPreflight(Invocation run, CopySide source, CopySide ta
                 ExitCode.Conflict,
                 "Nothing was copied.",
                 blocked.Message,
-                $"Wait for the transaction to complete, or use --until to stop before it. List the open transactions: {blocked.Command}"
+                $"Wait for the transaction to complete. In a mirrored topic whose copy has failed, only 'raftlog mirror promote' with --topics and --force ends it. --until stops before it, and leaves out all later records. List the open transactions: {blocked.Command}"
             )
             : (next, ends.ToDictionary());
     }
