@@ -20,6 +20,9 @@ internal sealed class MemoryPeers(IPeerWire? wire = null)
     /// <summary>The number of delivered calls of each kind.</summary>
     internal ConcurrentDictionary<PeerCallKind, int> Calls { get; } = [];
 
+    /// <summary>The number of sent messages of each kind.</summary>
+    internal ConcurrentDictionary<Traffic, long> Messages { get; } = [];
+
     /// <param name="self">The connecting broker.</param>
     /// <param name="isImpostor">
     /// True for a second broker with a duplicate id. It can send, but messages to that id go to the first broker.
@@ -66,6 +69,13 @@ internal sealed class MemoryPeers(IPeerWire? wire = null)
         ((ICollection<KeyValuePair<NodeId, Port>>)_ports).Remove(new(port.Self.Node, port));
         foreach (var other in _ports.Values)
             other.NotifyUnreachable(port.Self.Node);
+    }
+
+    internal enum Traffic
+    {
+        NodeHeartbeat,
+        MetadataGroup,
+        PartitionGroup,
     }
 
     private sealed class Port(MemoryPeers network, PeerIdentity self) : IPeerNetwork
@@ -162,14 +172,18 @@ internal sealed class MemoryPeers(IPeerWire? wire = null)
         public void SendHeartbeat(NodeId to, NodeHeartbeat heartbeat)
         {
             if (network.Reach(this, to, isCall: false) is { } port && port._acceptsHeartbeat(Self))
-                Enqueue(port, () => port._receiver!.HeartbeatReceived(Self.Node, Self.Incarnation, heartbeat));
+                Enqueue(port, Traffic.NodeHeartbeat, () =>
+                    port._receiver!.HeartbeatReceived(Self.Node, Self.Incarnation, heartbeat)
+                );
         }
 
         public void SendQuiesce(NodeId to, QuiesceStep step, in QuiescePoint point)
         {
             var copy = point;
             if (network.Reach(this, to, isCall: false) is { } port)
-                Enqueue(port, () => port._receiver!.QuiesceReceived(Self.Node, Self.Incarnation, step, copy));
+                Enqueue(port, KindOf(point.Group), () =>
+                    port._receiver!.QuiesceReceived(Self.Node, Self.Incarnation, step, copy)
+                );
         }
 
         public async Task<ReadOnlyMemory<byte>> CallAsync(
@@ -224,7 +238,8 @@ internal sealed class MemoryPeers(IPeerWire? wire = null)
         private void PostRange(Port to, RaftGroupId group, RaftMessage message, List<LogEntry> range) =>
             Post(to, group, message with { LastIndex = range[^1].LastIndex }, [.. range]);
 
-        private void Post(Port to, RaftGroupId group, RaftMessage message, LogEntry[] entries) => Enqueue(to, () =>
+        private void Post(Port to, RaftGroupId group, RaftMessage message, LogEntry[] entries) =>
+            Enqueue(to, KindOf(group), () =>
             {
                 if (network.Reach(this, to.Self.Node, isCall: false) == to)
                     to._receiver!.Deliver(group, message, entries);
@@ -239,6 +254,13 @@ internal sealed class MemoryPeers(IPeerWire? wire = null)
             message.Chunk?.Release();
         }
 
-        private void Enqueue(Port to, Action arrive) => network._wire.Send(Self.Node, to.Self.Node, arrive);
+        private static Traffic KindOf(RaftGroupId group) =>
+            group == RaftGroupId.ClusterMetadata ? Traffic.MetadataGroup : Traffic.PartitionGroup;
+
+        private void Enqueue(Port to, Traffic kind, Action arrive)
+        {
+            network.Messages.AddOrUpdate(kind, 1, static (_, n) => n + 1);
+            network._wire.Send(Self.Node, to.Self.Node, arrive);
+        }
     }
 }

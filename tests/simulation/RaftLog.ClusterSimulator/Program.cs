@@ -1,12 +1,15 @@
 using System.Globalization;
 using RaftLog.ClusterSimulator;
 using RaftLog.ClusterSimulator.Runtime;
+using RaftLog.ClusterSimulator.Scale;
 
 // Simulates clusters of real brokers. See docs/internals/testing/cluster-simulator.md.
 #if RAFTLOG_BUGBANK
 if (args is ["bugbank", .. var bugs])
     return await BugSearch.RunAsync(bugs);
 #endif
+if (args is ["scale", .. var sizes])
+    return await ScaleCommand.RunAsync(sizes);
 var model = Model.All.FirstOrDefault(each => args.Contains(each.Name), Model.All[0]);
 var flags = args.Where(static arg => arg is "--trace" or "--replay").ToList();
 if (
