@@ -10,15 +10,19 @@ internal sealed partial class CpuMeter(Cluster cluster)
     private static readonly TimeSpan Window = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan IdleWindow = TimeSpan.FromSeconds(5);
 
+    /// <summary>After a start, groups use CPU time at a steady rate until their preferred leaders take over.</summary>
+    private static readonly TimeSpan PreferredLeaderDelay = TimeSpan.FromSeconds(20);
+
     /// <summary>The CPU time per second of all brokers, at the last <see cref="MeasureIdleAsync"/>.</summary>
     internal double IdleRate { get; private set; }
 
     /// <summary>The CPU time since the running brokers were started.</summary>
     internal double Total => cluster.ProcessIds.Sum(CpuMsOf);
 
-    /// <summary>Waits until the CPU usage has stopped falling, and takes it as the idle rate.</summary>
+    /// <summary>Waits until the CPU usage is steady, and takes it as the idle rate.</summary>
     internal async Task MeasureIdleAsync()
     {
+        await Task.Delay(PreferredLeaderDelay);
         var (earlier, later) = (double.PositiveInfinity, await RateOverAsync(IdleWindow));
         while (later < earlier * 0.8 || later > earlier * 1.25)
             (earlier, later) = (later, await RateOverAsync(IdleWindow));

@@ -64,13 +64,7 @@ internal sealed record Subject(string Name, int Size, Func<Cluster, int, Task> A
         {
             Setup = $"topic create {Topic} -p 1",
         },
-        new(
-            "transactional-ids",
-            2000,
-            static (cluster, i) => cluster.Admin.FenceProducerAsync($"producer-{i}"),
-            "txn list",
-            null
-        ),
+        new("transactional-ids", 2000, AddTransactionalIdAsync, "txn list", null),
         new("acls", 5000, AddAclsAsync, "acl list", "acl remove --user user-0 --topic topic-0 --yes")
         {
             ItemsPerStep = 100,
@@ -124,6 +118,14 @@ internal sealed record Subject(string Name, int Size, Func<Cluster, int, Task> A
     {
         await using var producer = cluster.Client.CreateProducer<string, string>();
         await producer.SendAsync(Topic, "key", $"{number}");
+    }
+
+    private static async Task AddTransactionalIdAsync(Cluster cluster, int number)
+    {
+        await using var producer = cluster.Client.CreateProducer<string, string>(
+            new() { TransactionalId = $"producer-{number}" }
+        );
+        await (await producer.BeginTransactionAsync()).CommitAsync();
     }
 
     private static Task AddAclsAsync(Cluster cluster, int step) =>
