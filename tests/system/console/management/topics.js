@@ -19,8 +19,9 @@ export async function topics({ tab, admin, create, send }) {
         await sees(tab, 'User:root');
         await act(tab, 'Edit retention.ms', { value: 'soon' });
         await sees(tab.getByRole('alert'), /soon/);
+        await fill(tab, { value: '86400000' });
+        await sees(tab.getByRole('dialog'), 'This value means 1 d.');
         await fill(tab, { value: '48h' });
-        await sees(tab.getByRole('dialog'), 'This value means 2 d.');
         await inspect(tab, 'edit-config');
         await submit(tab);
         await sees(tab, /^This topic$/);
