@@ -30,7 +30,8 @@ def metrics(node, now):
     uptime = now - started
     restarts = sum(started < stop_of(each) <= now for each in NODES)
     is_degraded = any(is_down(each, now, CATCH_UP) for each in NODES)
-    is_leader = node == (2 if stop_of(1) <= now < stop_of(2) else 1)
+    leader = 2 if stop_of(1) <= now < stop_of(2) else 1
+    is_leader = node == leader
     is_electing = now in (stop_of(1), stop_of(2))
     samples = {
         "raftlog_build_info{}": 1,
@@ -39,9 +40,13 @@ def metrics(node, now):
         "raftlog_uptime_seconds{}": uptime,
         "raftlog_cluster_brokers{}": len(NODES),
         "raftlog_cluster_active_controller{}": int(is_leader and not is_electing),
+        "raftlog_cluster_controller_id{}": -1 if is_electing or uptime == 0 else leader,
         "raftlog_cluster_fenced_brokers{}": sum(is_down(each, now) for each in NODES),
         "raftlog_cluster_maintenance_mode{}": int(is_down(node, now + STEP, CATCH_UP + STEP)),
         "raftlog_partitions_leaderless{}": int(is_electing or uptime == 0),
+        "raftlog_partitions_leader_unknown{}": 50 * (uptime == 0),
+        'raftlog_metrics_omitted{kind="groups"}': 0,
+        'raftlog_metrics_sample_failed{sample="groups"}': int(uptime < CATCH_UP),
         "raftlog_partitions_under_min_isr{}": int(is_electing),
         "raftlog_partitions_under_replicated{}": 10 * is_degraded,
         'raftlog_raft_groups{role="follower"}': 50,
@@ -77,6 +82,9 @@ def metrics(node, now):
             'raftlog_cluster_problems{problem="voterBehind",severity="warning"}': int(is_degraded),
             'raftlog_mirror_checkpoint_age_seconds{source="k"}': "Inf" if is_electing else 5 + DOWN * is_degraded,
             'raftlog_group_lag_max{group="g"}': 20000 * is_degraded,
+            'raftlog_group_lag_max_bound{group="h",bound="min"}': 20000 * is_degraded,
+            'raftlog_group_retention_used_ratio{group="g"}': 0.1,
+            'raftlog_share_dead_letters_waiting{group="q"}': 0,
             'raftlog_share_backlog{group="q"}': 20000 * is_degraded,
             'raftlog_share_oldest_age_seconds{group="q"}': DOWN * is_degraded,
             'raftlog_share_dead_letters_pending{group="q"}': int(is_degraded),
