@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using RaftLog.Coordination.ConsumerGroups.Consumer;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
@@ -26,7 +27,7 @@ internal sealed class OffsetFence(GroupContext context)
     {
         var isFenced = stored.IsFenced || HadMembers(groupId) || moved.Position < stored.Position;
         if (isFenced || _groups.ContainsKey(groupId))
-            _groups[groupId] = new() { HasAllReaders = true };
+            _groups[groupId] = new() { MovedAtMs = moved.CommittedAtMs };
         return moved with { IsFenced = isFenced };
     }
 
@@ -39,15 +40,19 @@ internal sealed class OffsetFence(GroupContext context)
     /// <summary>
     /// Notes that a client has fetched the group's offsets, or described the group as admin tools do.
     /// </summary>
-    internal void RecordRead(in GroupCaller caller, string groupId, bool isConsumer = false)
+    internal void RecordRead(in GroupCaller caller, string groupId, bool isConsumer = false, string? memberId = null)
     {
-        if (_groups.GetValueOrDefault(groupId)?.Readers is not { } readers)
+        if (_groups.GetValueOrDefault(groupId) is not { Readers: var readers } group)
             return;
         if (readers.Count >= ReadersMax)
             readers.Clear();
         readers.Add((caller.ClientHost, caller.ClientId));
-        if (isConsumer)
-            readers.Add((caller.ClientHost, null));
+        if (!isConsumer)
+            return;
+        readers.Add((caller.ClientHost, null));
+        if (group.Fetchers.Count >= ReadersMax)
+            group.Fetchers.Clear();
+        group.Fetchers.Add(string.IsNullOrEmpty(memberId) ? caller.ClientHost : memberId);
     }
 
     /// <summary>Returns the partitions whose fenced offsets a commit would advance.</summary>
@@ -70,12 +75,14 @@ internal sealed class OffsetFence(GroupContext context)
         in GroupCaller caller,
         OffsetKey key,
         OffsetCommitRequest.Partition commit,
-        bool isMember,
-        bool isTransactional
+        string? memberId,
+        bool isTransactional,
+        long nowMs
     )
     {
         if (!_groups.TryGetValue(key.GroupId, out var group) || FindFenced(key) is not { } stored)
             return (ErrorCode.None, false);
+        var isMember = memberId is not null;
         var knowsBranch = isMember || KnowsBranch(caller, group, key, commit.CommittedLeaderEpoch, isTransactional);
         var position = commit.CommittedOffset;
         if (position > stored.Position)
@@ -86,7 +93,7 @@ internal sealed class OffsetFence(GroupContext context)
                 return (ErrorCode.CoordinatorLoadInProgress, true);
 
             // UNKNOWN_MEMBER_ID makes a producer abort its transaction, but would make a member rejoin at every commit.
-            return position <= end
+            return position <= end && !MayHoldOldBatch(caller, group, key, commit, memberId, nowMs)
                 ? (ErrorCode.None, false)
                 : Reject(caller, key, isTransactional ? ErrorCode.UnknownMemberId : ErrorCode.OffsetOutOfRange);
         }
@@ -98,6 +105,25 @@ internal sealed class OffsetFence(GroupContext context)
         // A running client repeats its position by itself, while its application may still hold an old one.
         return (ErrorCode.None, isMember || isTransactional || !knowsBranch);
     }
+
+    /// <summary>
+    /// Java's client of the consumer protocol rejoins while its application processes a batch, and fetches its offsets
+    /// only in the next poll. An application that seeks never fetches them, so the poll's time limit ends the wait.
+    /// </summary>
+    private bool MayHoldOldBatch(
+        in GroupCaller caller,
+        FencedGroup group,
+        OffsetKey key,
+        OffsetCommitRequest.Partition commit,
+        string? memberId,
+        long nowMs
+    ) =>
+        memberId is not null
+        && context.Find<ConsumerGroup>(key.GroupId)?.Find(memberId) is { IsClassic: false } member
+        && nowMs - group.MovedAtMs < member.Metadata.RebalanceTimeoutMs
+        && !group.Fetchers.Contains(memberId)
+        && !group.Fetchers.Contains(caller.ClientHost)
+        && !(commit.CommittedLeaderEpoch >= ElectedEpochOf(key));
 
     /// <summary>True if a client that commits without a generation has seen the group since the branch.</summary>
     /// <remarks>
@@ -111,7 +137,7 @@ internal sealed class OffsetFence(GroupContext context)
         bool isTransactional
     ) =>
         group.Readers.Contains((caller.ClientHost, isTransactional ? null : caller.ClientId))
-        || (!group.HasAllReaders && !HadMembers(key.GroupId))
+        || (group.MovedAtMs is null && !HadMembers(key.GroupId))
         || leaderEpoch >= ElectedEpochOf(key)
         || context.Find<Group>(key.GroupId) is { MembersCount: > 0, IsRebalancing: false };
 
@@ -138,8 +164,11 @@ internal sealed class OffsetFence(GroupContext context)
     /// <summary>The state of a group's fence since its offsets were last moved.</summary>
     private sealed class FencedGroup
     {
-        /// <summary>False if the offsets were moved in an earlier term.</summary>
-        internal bool HasAllReaders { get; init; }
+        /// <summary>Null if the offsets were moved in an earlier term, whose readers are unknown.</summary>
+        internal long? MovedAtMs { get; init; }
+
+        /// <summary>The members that have fetched offsets, and the hosts of those that send no member id.</summary>
+        internal HashSet<string> Fetchers { get; } = new(StringComparer.Ordinal);
 
         /// <summary>A null client id stands for a consumer's transactional producer.</summary>
         internal HashSet<(string Host, string? ClientId)> Readers { get; } = [];

@@ -29,7 +29,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
             RestartSessionTimer(request, now);
         var expiresAtMs = request.RetentionTimeMs < 0 ? None : now.UnixMs + request.RetentionTimeMs;
         var response = new OffsetCommitResponse();
-        var (committed, isMember) = (0, request.GenerationIdOrMemberEpoch >= 0);
+        var (committed, memberId) = (0, request.GenerationIdOrMemberEpoch >= 0 ? request.MemberId : null);
         foreach (var topic in request.Topics)
         {
             var rows = new OffsetCommitResponse.Topic { Name = topic.Name, TopicId = topic.TopicId };
@@ -40,7 +40,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
                 var (outcome, isFenced) =
                     error != ErrorCode.None ? (error, false)
                     : metadata.Length > context.Settings.OffsetMetadataMax ? (ErrorCode.OffsetMetadataTooLarge, false)
-                    : context.Fence.Check(caller, key, partition, isMember, isTransactional);
+                    : context.Fence.Check(caller, key, partition, memberId, isTransactional, now.UnixMs);
                 rows.Partitions.Add(new() { PartitionIndex = key.Partition, ErrorCode = outcome });
                 if (outcome != ErrorCode.None)
                     continue;
@@ -79,7 +79,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         if (response.ErrorCode == ErrorCode.None && MayLackRestore(request))
             response.ErrorCode = ErrorCode.CoordinatorLoadInProgress;
         if (response.ErrorCode == ErrorCode.None)
-            context.Fence.RecordRead(caller, request.GroupId, isConsumer: request.Topics is not null);
+            context.Fence.RecordRead(caller, request.GroupId, isConsumer: request.Topics is not null, request.MemberId);
         if (response.ErrorCode != ErrorCode.None)
         {
             // A group-level error has no partition results.

@@ -53,13 +53,18 @@ public sealed class OffsetBranchTests
     [Theory]
     [InlineData(null, ErrorCode.OffsetOutOfRange)]
     [InlineData(7L, ErrorCode.UnknownMemberId)]
-    public void A_member_that_has_rejoined_cannot_commit_beyond_the_partition(long? producerId, ErrorCode expected)
+    public void A_member_that_has_rejoined_cannot_commit_before_it_fetches_or_beyond_the_partition(
+        long? producerId,
+        ErrorCode expected
+    )
     {
         _bench.JoinConsumer("a");
         _bench.Commit(20, "a", generation: 1, version: 9);
         Learn(Elected);
         var epoch = _bench.JoinConsumer("b").MemberEpoch;
         Assert.Equal(ErrorCode.None, _bench.Commit(10, "b", epoch, version: 9));
+        Assert.Equal(expected, _bench.Commit(20, "b", epoch, version: 9, producerId: producerId));
+        _bench.FetchOne();
 
         _bench.HighWatermark = null;
         Assert.Equal(ErrorCode.CoordinatorLoadInProgress, _bench.Commit(12, "b", epoch, version: 9));
