@@ -1,6 +1,5 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
-using RaftLog.Primitives;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Objects;
 
@@ -17,13 +16,11 @@ internal sealed class BackupComparison(RemoteStorage storage, MetadataImage imag
     /// <summary>Returns the reason to stop, with the next step; null if the backup has nothing more.</summary>
     internal async Task<string?> FindObjectionAsync(ReplicaLog survivor)
     {
-        // A coordinator's partition cannot be restored alone. Groups only repeat the records of lost commits, but can
-        // skip records if all their offsets are lost.
+        // No procedure can use the lost records of a transaction coordinator.
         if (
             image.Backup is not { } backup
             || !image.TryGetTopic(survivor.Group.TopicId, out var topic)
             || topic.Name == TopicNames.TransactionState
-            || (topic.Name == TopicNames.ConsumerOffsets && survivor.End > Offset.Zero)
         )
             return null;
         try
@@ -54,11 +51,11 @@ internal sealed class BackupComparison(RemoteStorage storage, MetadataImage imag
             var restore = topic.Name switch
             {
                 TopicNames.ConsumerOffsets =>
-                    $"To save the groups' offsets, restore backup {folder} into a scratch cluster. Then stop the groups, elect with --force, and set their offsets with 'raftlog group seek'.",
+                    $"Groups would repeat records, or follow auto.offset.reset if all their commits are lost. To accept that, add --force. To save the groups' offsets, restore backup {folder} into a scratch cluster. Then stop the groups, elect with --force, and set their offsets with 'raftlog group seek'.",
                 _ when topic.IsInternal =>
                     $"To save them, restore backup {folder} into a scratch cluster. Then elect with --force, and copy the lost schemas with 'raftlog schema import'.",
                 _ when topic.IsMirrored =>
-                    $"The mirror copies them again if its source still has them. Otherwise, save them first: '{RestoreCommands.Save(topic.Name, folder)}'. Then elect with --force.",
+                    $"The mirror copies them again if its source still has them. Otherwise, save them first: '{RestoreCommands.Save(topic.Name, folder)} --accept {topic.Name}-{index}'. Then elect with --force.",
                 _ when folder == backup.Id =>
                     $"Restore them instead: '{RestoreCommands.Replace(topic.Name, index)}'. To elect without them, add --force.",
                 _ => $"Save them first: '{RestoreCommands.Save(topic.Name, folder)}'. Then elect with --force.",
