@@ -21,16 +21,19 @@ internal sealed class BackupRun(IClusterMetadata cluster, IBackupPeers peers, Ti
     private static readonly TimeSpan RetryDelayMin = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(2);
 
+    /// <summary>Uploads the metadata. The controller can do that without a call.</summary>
+    internal Func<CancellationToken, Task<PublishedBackup>> PublishAsync { get; init; } = peers.PublishAsync;
+
     internal async Task<BackupVerdict> RunAsync(UploadOrder order, CancellationToken cancellationToken)
     {
         order = order.CheckId == Guid.Empty ? order with { CheckId = cluster.NewTopicId() } : order;
-        var published = await peers.PublishAsync(cancellationToken);
+        var published = await PublishAsync(cancellationToken);
         var incomplete = await UploadAsync(published, order, cancellationToken);
         var started = time.GetTimestamp();
         for (var attempt = 0; ; attempt++)
         {
             // The metadata is uploaded last too, so that a restore knows how far each partition has come.
-            (var previous, published) = (published, await peers.PublishAsync(cancellationToken));
+            (var previous, published) = (published, await PublishAsync(cancellationToken));
             var isLate = time.GetElapsedTime(started) >= RetryTime;
             if (published.Id != previous.Id)
             {

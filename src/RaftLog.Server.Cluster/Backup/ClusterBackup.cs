@@ -81,6 +81,9 @@ internal sealed class ClusterBackup
     /// <inheritdoc cref="Peers"/>
     internal TransactionReconciler? Transactions { get; set; }
 
+    private IBackupPeers ReadyPeers =>
+        Peers ?? throw new BackupException(ErrorCode.BrokerNotAvailable, "The broker is starting.");
+
     /// <summary>Lets the partitions upload once the metadata has a backup id.</summary>
     internal void ApplyMetadata(MetadataImage image)
     {
@@ -99,14 +102,10 @@ internal sealed class ClusterBackup
 
     /// <summary>Uploads the metadata and the partitions now, and compares the store with them.</summary>
     internal Task<BackupVerdict> BackUpAsync(UploadOrder order, CancellationToken cancellationToken) =>
-        new BackupRun(
-            _cluster,
-            Peers ?? throw new BackupException(ErrorCode.BrokerNotAvailable, "The broker is starting."),
-            _time
-        ).RunAsync(order, cancellationToken);
+        new BackupRun(_cluster, ReadyPeers, _time).RunAsync(order, cancellationToken);
 
     /// <summary>
-    /// Backs up partitions and reads all their objects back, before another copy of their records is given up. Returns
+    /// On the controller, backs up partitions and reads their objects back, before another copy is given up. Returns
     /// those that are incomplete. The next call for the subject continues a verification that is still running.
     /// </summary>
     /// <param name="subject">A topic id; empty for the cluster.</param>
@@ -118,7 +117,8 @@ internal sealed class ClusterBackup
     )
     {
         var id = _runningChecks.GetOrAdd(subject, _ => _cluster.NewTopicId());
-        var verdict = await BackUpAsync(new(id, VerifiesChecksums: true, partitions), cancellationToken);
+        var run = new BackupRun(_cluster, ReadyPeers, _time) { PublishAsync = Publisher.PublishAsync };
+        var verdict = await run.RunAsync(new(id, VerifiesChecksums: true, partitions), cancellationToken);
         if (!verdict.Incomplete.Any(static each => each.IsRunning))
             _runningChecks.TryRemove(subject, out _);
         return verdict.Incomplete;
