@@ -18,7 +18,7 @@ internal static class Problems
         "save the records that the source lacks with 'raftlog topic copy', and then delete the topic in this cluster";
 
     private const string CopyAgain =
-        $"The copied records are kept. To use them, run 'raftlog mirror promote' with --topics and --force. That also ends an open transaction, which blocks every reader. To copy the topic again, {SaveAndDelete}.";
+        $"The copied records are kept. To use them, run 'raftlog mirror promote' with --topics and --force. That also ends an open transaction, which blocks every reader. To copy the topic again, {SaveAndDelete}. A promotion excludes the topic, so then repeat 'raftlog mirror start' with the earlier --exclude, or with --exclude ''.";
 
     private const string RemoveAtSource =
         "Copying resumes when retention, compaction or DeleteRecords has removed those records at the source.";

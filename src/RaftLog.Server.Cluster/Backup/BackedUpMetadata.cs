@@ -18,7 +18,12 @@ internal sealed record BackedUpMetadata(
 {
     /// <summary>A sentence that points to the cluster's previous folder, after a space; empty if it has none.</summary>
     internal string PreviousFolderHint =>
-        Image.Backup?.PreviousId is { } id ? $" The cluster wrote backup {id} before: try --from {id}." : "";
+        Image.Backup switch
+        {
+            { PreviousId: { } id } => $" The cluster wrote backup {id} before: try --from {id}.",
+            { RestoredFrom: { } id } => $" The cluster was restored from backup {id}: try --from {id}.",
+            _ => "",
+        };
 
     internal static BackedUpMetadata Read(byte[] bytes, long timeMs, ConfigLookup configs) =>
         RemoteFormat.Decode(RemoteKind.Metadata, bytes, reader =>

@@ -87,7 +87,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         else if (isLive && isReplaced && !(points[0].IsUploaded && replacement?.Uploads == true))
             points = Array.ConvertAll(points, static each => each.WithProblem(UploadsDisabled));
         points = WithOwnQueues(order, points);
-        var survey = Survey(order, metadata, points);
+        var survey = Survey(order, metadata, points, continues: isLive && isReplaced && order.BeforeMs is null);
         var restored = NewTopicOf(order, points[0]);
         var branches = Array.ConvertAll(points, point => point.BranchAs(restored.Id, SharesBranches(order.From)));
         var ofReplacement = replacement is null
@@ -197,7 +197,13 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             );
 
     /// <summary>Adds the problems that only the restore of a single topic has.</summary>
-    private BackupSurvey Survey(TopicRestoreOrder order, BackedUpMetadata metadata, RestorePoint[] points)
+    /// <param name="continues">True if the topic gets its own latest state, whose retention applies already.</param>
+    private BackupSurvey Survey(
+        TopicRestoreOrder order,
+        BackedUpMetadata metadata,
+        RestorePoint[] points,
+        bool continues
+    )
     {
         if (Array.TrueForAll(points, static each => !(each.Backup?.EndOffset > each.Backup?.StartOffset)))
             points = Array.ConvertAll(points, static each =>
@@ -205,11 +211,16 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             );
 
         var survey = new BackupSurvey(order.From, metadata, [], points);
-        return survey.WithProblems(point => FindDeletingConfigs(order, survey, point));
+        return survey.WithProblems(point => FindDeletingConfigs(order, survey, point, continues));
     }
 
     /// <summary>The config that deleted the records by mistake would delete them again.</summary>
-    private IEnumerable<string> FindDeletingConfigs(TopicRestoreOrder order, BackupSurvey survey, RestorePoint point)
+    private IEnumerable<string> FindDeletingConfigs(
+        TopicRestoreOrder order,
+        BackupSurvey survey,
+        RestorePoint point,
+        bool continues
+    )
     {
         // The creation of the topic rejects the invalid configs.
         var valid = order.Configs.Where(static each =>
@@ -220,6 +231,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             var name in survey
                 .FindExpiringConfigs(point with { Topic = topic }, cluster.Configs, backup.Metadata.NowMs)
                 .Except(order.Configs.Keys)
+                .Where(_ => !continues)
         )
             yield return $"The topic's {name} would delete restored records at once. To keep them, add --config {name}=-1.";
 
