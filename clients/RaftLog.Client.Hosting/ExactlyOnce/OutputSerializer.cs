@@ -30,13 +30,7 @@ internal sealed class OutputSerializer(IServiceProvider services, string cluster
             && (formats.ValueSerializer ?? Serdes.FindDefault<TValue>()) is not null;
 
         // The compiler infers a derived type here, where SendAsync would convert it to the producer's type.
-        if (
-            !hasSerializers
-            && services
-                .GetKeyedServices<IProducerTypes>(cluster)
-                .FirstOrDefault(static types => types.AreBasesOf(typeof(TKey), typeof(TValue)))
-                is { } bases
-        )
+        if (!hasSerializers && FindClosestProducer(typeof(TKey), typeof(TValue)) is { } bases)
             return await bases.SerializeAsync(this, topic, key, value, options, ct).ConfigureAwait(false);
 
         var keys = formats.KeySerializer ?? Serdes.Default<TKey>("AddProducer's KeySerializer");
@@ -60,9 +54,22 @@ internal sealed class OutputSerializer(IServiceProvider services, string cluster
         return new OutputRecord(topic, record.Key.ToArray(), record.Value.ToArray(), options);
     }
 
+    private IProducerTypes? FindClosestProducer(Type key, Type value)
+    {
+        var bases = services
+            .GetKeyedServices<IProducerTypes>(cluster)
+            .Where(each => each.AreBasesOf(key, value))
+            .ToList();
+        return bases.Find(each => !bases.Exists(other => each.AreBasesOf(other.Key, other.Value)));
+    }
+
     /// <summary>The types of a registered producer.</summary>
     internal interface IProducerTypes
     {
+        Type Key { get; }
+
+        Type Value { get; }
+
         bool AreBasesOf(Type key, Type value);
 
         Task<OutputRecord> SerializeAsync(
@@ -77,6 +84,10 @@ internal sealed class OutputSerializer(IServiceProvider services, string cluster
 
     internal sealed class ProducerTypes<TBaseKey, TBaseValue> : IProducerTypes
     {
+        public Type Key => typeof(TBaseKey);
+
+        public Type Value => typeof(TBaseValue);
+
         public bool AreBasesOf(Type key, Type value) =>
             (key, value) != (typeof(TBaseKey), typeof(TBaseValue))
             && typeof(TBaseKey).IsAssignableFrom(key)
