@@ -70,11 +70,13 @@ internal sealed class Database(IServiceProvider root, string name, Func<IService
             quiet.ConfigureWarnings(warnings => warnings.Log([.. events.Select(static id => (id, LogLevel.Debug))]));
         }
 
-        // The application's registration may complete the context.
+        // The application's registration may complete the context. A pooled one may still have a tenant's string.
         var context = ActivatorUtilities.CreateInstance<TContext>(scope, quiet.Options);
         if (
             context.Database.IsRelational()
-            && scope.GetService<TContext>()?.Database.GetConnectionString() is { } wanted
+            && scope.GetService<TContext>() is { } registered
+            && (registered.ContextId.Lease == 0 || string.IsNullOrEmpty(context.Database.GetConnectionString()))
+            && registered.Database.GetConnectionString() is { } wanted
             && wanted != context.Database.GetConnectionString()
         )
             context.Database.SetConnectionString(wanted);

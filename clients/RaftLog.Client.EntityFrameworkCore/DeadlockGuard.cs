@@ -1,5 +1,8 @@
+using System.Data;
 using System.Data.Common;
+using System.Globalization;
 using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 
@@ -9,20 +12,33 @@ namespace RaftLog.Client.EntityFrameworkCore;
 /// Rejects the commands of a transaction that MySQL has rolled back for a deadlock. Its driver does not notice that, so
 /// each further statement would commit by itself. Thread-safe.
 /// </summary>
-internal sealed class DeadlockGuard : DbCommandInterceptor, ISaveChangesInterceptor
+internal sealed partial class DeadlockGuard : DbCommandInterceptor, ISaveChangesInterceptor
 {
-    private readonly ConditionalWeakTable<IDbContextTransaction, DbException> _deadlocks = [];
+    private readonly ConditionalWeakTable<IDbContextTransaction, DbException?> _deadlocks = [];
+
+    /// <summary>The transactions whose last command may fail while its rows are read, which no interceptor sees.</summary>
+    private readonly ConditionalWeakTable<IDbContextTransaction, object?> _lockingReads = [];
 
     internal static DeadlockGuard Instance { get; } = new();
 
-    public override DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result) =>
-        eventData.Context?.Database.CurrentTransaction is { } transaction
-        && _deadlocks.TryGetValue(transaction, out var deadlock)
-            ? throw new InvalidOperationException(
+    public override DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
+    {
+        if (eventData.Context is not { Database.CurrentTransaction: { } transaction } context || !context.IsMySql())
+            return result;
+        if (_lockingReads.Remove(transaction) && HasJustRolledBack(transaction.GetDbTransaction()))
+            _deadlocks.TryAdd(transaction, null);
+        if (_deadlocks.TryGetValue(transaction, out var deadlock))
+            throw new InvalidOperationException(
                 "A deadlock has rolled the transaction back. Dispose it, and repeat its work in a new one.",
                 deadlock
-            )
-            : result;
+            );
+        if (
+            transaction.GetDbTransaction().IsolationLevel == IsolationLevel.Serializable
+            || LockingRead().IsMatch(result.CommandText)
+        )
+            _lockingReads.TryAdd(transaction, null);
+        return result;
+    }
 
     public override void CommandFailed(DbCommand command, CommandErrorEventData eventData) =>
         Note(eventData.Context, eventData.Exception);
@@ -44,6 +60,19 @@ internal sealed class DeadlockGuard : DbCommandInterceptor, ISaveChangesIntercep
     {
         SaveChangesFailed(eventData);
         return Task.CompletedTask;
+    }
+
+    [GeneratedRegex(@"FOR\s+(UPDATE|SHARE)|SHARE\s+MODE", RegexOptions.IgnoreCase)]
+    private static partial Regex LockingRead();
+
+    private static bool HasJustRolledBack(DbTransaction transaction)
+    {
+        if (transaction.Connection is not { State: ConnectionState.Open } connection)
+            return false;
+        using var command = connection.CreateCommand();
+        (command.CommandText, command.Transaction) = ("SHOW ERRORS", transaction);
+        using var errors = command.ExecuteReader();
+        return errors.Read() && Convert.ToInt32(errors["Code"], CultureInfo.InvariantCulture) is 1213 or 1020;
     }
 
     private void Note(DbContext? context, Exception failure)

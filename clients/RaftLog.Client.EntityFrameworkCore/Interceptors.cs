@@ -9,12 +9,13 @@ internal static class Interceptors
 {
     /// <summary>
     /// May be repeated, as after a test has replaced the options. A context gets the interceptor once, and before the
-    /// application's own, which may throw.
+    /// application's own, which may throw. With <paramref name="isLast"/>, it follows those of earlier registrations.
     /// </summary>
     internal static void Add<TContext, TInterceptor>(
         IServiceCollection services,
         Func<IServiceProvider, TInterceptor> get,
-        Action<DbContextOptionsBuilder>? configure = null
+        Action<DbContextOptionsBuilder>? configure = null,
+        bool isLast = false
     )
         where TContext : DbContext
         where TInterceptor : IInterceptor
@@ -28,12 +29,22 @@ internal static class Interceptors
             }
         );
         foreach (var descriptor in added)
-            services.Insert(0, descriptor);
+            services.Insert(isLast ? services.Count : 0, descriptor);
     }
 
     internal static TInterceptor? Find<TInterceptor>(DbContext context) =>
         Find<TInterceptor>(context.GetService<IDbContextOptions>());
 
+    /// <summary>True if the application's interceptor may choose each connection's database or schema.</summary>
+    internal static bool MayRedirect(DbContext context) =>
+        AllOf(context.GetService<IDbContextOptions>())
+            .Any(static each =>
+                each is IDbConnectionInterceptor && each.GetType().Assembly != typeof(Interceptors).Assembly
+            );
+
     private static TInterceptor? Find<TInterceptor>(IDbContextOptions options) =>
-        (options.FindExtension<CoreOptionsExtension>()?.Interceptors ?? []).OfType<TInterceptor>().FirstOrDefault();
+        AllOf(options).OfType<TInterceptor>().FirstOrDefault();
+
+    private static IEnumerable<IInterceptor> AllOf(IDbContextOptions options) =>
+        options.FindExtension<CoreOptionsExtension>()?.Interceptors ?? [];
 }

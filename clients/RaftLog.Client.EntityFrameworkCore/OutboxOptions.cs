@@ -51,7 +51,7 @@ public sealed class OutboxOptions
     public bool AllowsClusterChange { get; set; }
 
     /// <summary>
-    /// Called at the start of each <c>SaveChanges</c>, to add records for the domain events of the tracked entities. It
+    /// Called in each <c>SaveChanges</c> after the interceptors, to add records for the entities' domain events. It
     /// must remove each event after adding its record, which a failed save keeps. A synchronous save blocks on it.
     /// </summary>
     public Func<DbContext, CancellationToken, ValueTask>? OnSaving { get; set; }

@@ -11,9 +11,11 @@ internal static class Providers
 
     internal static bool IsSqlServer(this DbContext context) => context.HasProvider("SqlServer");
 
-    /// <summary>True for a deadlock or a serialization failure.</summary>
+    /// <summary>True for a deadlock or a serialization failure. MariaDB's error 1020 is the latter.</summary>
     internal static bool IsConflict(DbException error) =>
-        error.SqlState is "40001" or "40P01" || SqlServerNumberOf(error) == "1205";
+        error.SqlState is "40001" or "40P01"
+        || error.Data["Server Error Code"] is 1020
+        || SqlServerNumberOf(error) == "1205";
 
     /// <summary>
     /// True if the error does not depend on the statement. A lock can cause a timeout, which some providers do not

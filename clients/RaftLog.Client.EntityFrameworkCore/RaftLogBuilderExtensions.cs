@@ -47,6 +47,11 @@ public static class RaftLogBuilderExtensions
             provider => provider.GetRequiredKeyedService<OutboxInterceptor>(outboxKey),
             UnsavedRecordsMonitor.AddTo
         );
+        Interceptors.Add<TContext, CollectingInterceptor>(
+            services,
+            provider => new(provider.GetRequiredKeyedService<OutboxInterceptor>(outboxKey)),
+            isLast: true
+        );
         Interceptors.Add<TContext, DeadlockGuard>(services, static _ => DeadlockGuard.Instance);
         if (cluster is not null)
             return builder;
@@ -193,14 +198,14 @@ public static class RaftLogBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         var (services, name) = (builder.Services, typeof(TContext).Name);
         Configure<TContext, InboxOptions>(services, configure);
-        Interceptors.Add<TContext, ReconnectGuard>(services, static _ => ReconnectGuard.Instance);
+        Interceptors.Add<TContext, TransactionGuard>(services, static _ => TransactionGuard.Instance);
         Interceptors.Add<TContext, DeadlockGuard>(services, static _ => DeadlockGuard.Instance);
         if (!services.Any(static each => each.ServiceType == typeof(InboxMiddleware<TContext>)))
         {
             services.AddSingleton<IHostedService>(root =>
             {
                 var (database, options) = (Database.Of<TContext>(root), OptionsOf<TContext, InboxOptions>(root));
-                return new DatabaseService<ReconnectGuard>(database, InboxTable.Name, options.Check)
+                return new DatabaseService<TransactionGuard>(database, InboxTable.Name, options.Check)
                 {
                     PrepareAsync = () => ContextLifetime.CheckAsync<TContext>(services, root, "the inbox"),
                     Registration = $"AddInbox<{name}>",

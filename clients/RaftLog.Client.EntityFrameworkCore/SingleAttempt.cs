@@ -9,9 +9,13 @@ namespace RaftLog.Client.EntityFrameworkCore;
 /// </summary>
 internal sealed class SingleAttempt(DbContext context) : ExecutionStrategy(context, maxRetryCount: 0, TimeSpan.Zero)
 {
-    public override bool RetriesOnFailure => false;
+    /// <summary>EF Core buffers the results of queries only for a strategy that retries.</summary>
+    public override bool RetriesOnFailure { get; } = context.Database.CreateExecutionStrategy().RetriesOnFailure;
 
     internal static Task RunAsync(DbContext context, Func<Task> work) => new SingleAttempt(context).ExecuteAsync(work);
+
+    /// <summary>Nothing is repeated, so an existing transaction does no harm.</summary>
+    protected override void OnFirstExecution() { }
 
     protected override bool ShouldRetryOn(Exception exception) => false;
 }

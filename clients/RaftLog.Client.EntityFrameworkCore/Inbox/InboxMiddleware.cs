@@ -30,6 +30,11 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
     /// <summary>The rows by which this attempt checks its database; null if it cannot.</summary>
     private InboxProgress.Expectation? _expected;
 
+    private bool _isInHandler;
+
+    /// <summary>A retry rule applies only to the handler's own statements.</summary>
+    private FailureKind KindOfOutage => _isInHandler ? FailureKind.Output : FailureKind.Outage;
+
     private IsolationLevel Isolation =>
         options.IsolationLevel == IsolationLevel.Unspecified && db.IsMySql()
             ? IsolationLevel.ReadCommitted
@@ -55,7 +60,7 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
                 cause is DbUpdateConcurrencyException || (cause is DbException error && Providers.IsConflict(error))
             );
             if (Failure.HasCause(e, cause => cause is DbException error && db.IsTransient(error)))
-                Failure.Mark(e, FailureKind.Output);
+                Failure.Mark(e, KindOfOutage);
 
             // Outer middleware may call again with the same context.
             db.ChangeTracker.Clear();
@@ -91,11 +96,12 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
             .ConfigureAwait(false);
         await using (transaction.ConfigureAwait(false))
         {
-            ReconnectGuard.Instance.Begin(db);
+            TransactionGuard.Instance.Begin(db);
             try
             {
                 if (await HandleAsync(context, next, ct).ConfigureAwait(false) is not { } mark)
                     return;
+                TransactionGuard.Instance.End(db);
                 await transaction.CommitAsync(ct).ConfigureAwait(false);
                 if (_expected is not null)
                     progress?.Committed(_expected, mark);
@@ -103,12 +109,12 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
             catch (Exception e)
                 when (db.Database.GetDbConnection().State is ConnectionState.Closed or ConnectionState.Broken)
             {
-                Failure.Mark(e, FailureKind.Output);
+                Failure.Mark(e, KindOfOutage);
                 throw;
             }
             finally
             {
-                ReconnectGuard.Instance.End(db);
+                TransactionGuard.Instance.End(db);
             }
         }
     }
@@ -144,7 +150,9 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
         CancellationToken ct
     )
     {
+        _isInHandler = true;
         await next(ct).ConfigureAwait(false);
+        _isInHandler = false;
 
         // The record will return, or becomes a dead letter that can be redriven.
         if (context.Delivery?.Outcome is ShareOutcome.Released or ShareOutcome.Rejected)
@@ -153,12 +161,22 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
             return false;
         }
 
-        // A statement whose exception the handler has caught may have ended the transaction. The save would then commit
-        // by itself, or the commit would roll back without an error.
+        await RequireMarkAsync(mark, ct).ConfigureAwait(false);
+
+        // The application's code also runs in and after the save.
+        if (await db.SaveChangesAsync(ct).ConfigureAwait(false) > 0)
+            await RequireMarkAsync(mark, ct).ConfigureAwait(false);
+        return true;
+    }
+
+    /// <summary>
+    /// A statement whose exception the application has caught may have ended the transaction. A save would then commit
+    /// by itself, or the commit would roll back without an error.
+    /// </summary>
+    private async Task RequireMarkAsync(Guid mark, CancellationToken ct)
+    {
         if ((await _table.ReadAsync([mark], ct).ConfigureAwait(false)).Count == 0)
             throw new InvalidOperationException("The inbox's transaction was rolled back while the handler ran.");
-        await db.SaveChangesAsync(ct).ConfigureAwait(false);
-        return true;
     }
 
     /// <summary>

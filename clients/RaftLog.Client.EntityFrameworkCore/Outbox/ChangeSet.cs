@@ -1,64 +1,107 @@
 using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
-/// <summary>
-/// The application's unsaved changes at one moment, and those that it has withdrawn since. Values are compared only
-/// after a concurrency conflict, because auditing code stamps new ones in each save.
-/// </summary>
+/// <summary>The application's changes in one save, and what has become of them since.</summary>
 internal sealed class ChangeSet(DbContext context)
 {
-    private readonly Dictionary<object, EntityState> _states = StatesOf(context);
-    private readonly HashSet<object> _withdrawn = new(ReferenceEqualityComparer.Instance);
-    private List<(EntityEntry Entry, PropertyValues Values)> _conflicts = [];
+    private readonly HashSet<object> _detached = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<object> _reloaded = new(ReferenceEqualityComparer.Instance);
+    private Dictionary<object, EntityState> _states = StatesOf(context);
+    private List<(EntityEntry Entry, List<(IProperty Property, object? Value)> Values)> _failedValues = [];
 
-    /// <summary>A reloaded entity that is modified again has its old state, but another change.</summary>
-    internal void OnStateChanged(EntityStateChangedEventArgs change)
+    /// <summary>Includes the changes that the save's interceptors have made.</summary>
+    internal void Refresh() => _states = StatesOf(context);
+
+    /// <summary>Values are copied only now, so that a successful save does not pay for that.</summary>
+    internal void OnFailed()
     {
-        if (
-            change is
-            {
-                OldState: EntityState.Added or EntityState.Modified,
-                NewState: EntityState.Unchanged or EntityState.Detached,
-            }
-        )
-            _withdrawn.Add(change.Entry.Entity);
+        Refresh();
+        _failedValues = [.. ChangesOf(context).Select(static entry => (entry, ValuesOf(entry)))];
     }
 
-    internal void OnConflict(IEnumerable<EntityEntry> entries) =>
-        _conflicts = [.. entries.Select(static entry => (entry, entry.CurrentValues.Clone()))];
+    /// <summary>A reloaded entity that is modified again has its old state, but another change.</summary>
+    internal void OnWithdrawn(EntityEntry entry) =>
+        (entry.State == EntityState.Detached ? _detached : _reloaded).Add(entry.Entity);
 
-    /// <summary>Returns an entity whose change the next save may not store; null if there is none.</summary>
-    internal object? FindWithdrawn() =>
-        Find(isPending: false)
-        ?? _conflicts.Find(static each => Differ(each.Values, each.Entry.CurrentValues)).Entry?.Entity;
-
-    /// <summary>Returns an entity whose change the next save may store; null if there is none.</summary>
-    internal object? FindPending() => Find(isPending: true);
-
-    /// <summary>True if another entity has changed since.</summary>
-    internal bool HasGrown() => !StatesOf(context).Keys.All(_states.ContainsKey);
-
-    private static Dictionary<object, EntityState> StatesOf(DbContext context) =>
-        context
-            .ChangeTracker.Entries()
-            .Where(static each => each.State != EntityState.Unchanged && each.Metadata.Name != OutboxTable.Name)
-            .ToDictionary(static each => each.Entity, static each => each.State, ReferenceEqualityComparer.Instance);
-
-    private static bool Differ(PropertyValues before, PropertyValues after) =>
-        before.Properties.Any(property =>
-            !property.IsConcurrencyToken && !property.GetValueComparer().Equals(before[property], after[property])
-        );
-
-    private object? Find(bool isPending)
+    /// <summary>Returns an entity that the next save would not store as this one; null for an exact repeat.</summary>
+    internal object? FindDifference()
     {
         var states = StatesOf(context);
-        return _states.FirstOrDefault(each => IsPending(each.Key, each.Value) == isPending).Key;
+        return _states.FirstOrDefault(each => !IsSame(each.Key, each.Value)).Key
+            ?? states.Keys.FirstOrDefault(entity => !_states.ContainsKey(entity))
+            ?? _failedValues.Find(static each => Differ(each.Values, ValuesOf(each.Entry))).Entry?.Entity;
 
         // An interceptor may have turned a deletion into an update.
-        bool IsPending(object entity, EntityState before) =>
-            !_withdrawn.Contains(entity)
+        bool IsSame(object entity, EntityState before) =>
+            !_detached.Contains(entity)
+            && !_reloaded.Contains(entity)
             && states.GetValueOrDefault(entity) is var now
             && (now == before || (before, now) is (EntityState.Deleted, EntityState.Modified));
     }
+
+    /// <summary>Returns an entity of this save that the next save would store, and that was not reloaded.</summary>
+    internal object? FindRepeated() =>
+        StatesOf(context).Keys.FirstOrDefault(entity => _states.ContainsKey(entity) && !_reloaded.Contains(entity));
+
+    /// <summary>True if the context has stopped tracking all the entities that this save has stored.</summary>
+    internal bool IsCleared() =>
+        _states.Values.Any(static state => state != EntityState.Deleted)
+        && !context.ChangeTracker.Entries().Any(each => _states.ContainsKey(each.Entity));
+
+    private static IEnumerable<EntityEntry> ChangesOf(DbContext context) =>
+        context
+            .ChangeTracker.Entries()
+            .Where(static each => each.State != EntityState.Unchanged && each.Metadata.Name != OutboxTable.Name);
+
+    private static Dictionary<object, EntityState> StatesOf(DbContext context) =>
+        ChangesOf(context)
+            .ToDictionary(static each => each.Entity, static each => each.State, ReferenceEqualityComparer.Instance);
+
+    private static List<(IProperty Property, object? Value)> ValuesOf(EntityEntry entry) =>
+        [
+            .. from each in Flatten(entry.Properties, entry.ComplexProperties, entry.ComplexCollections)
+            where !IsStamp(each.Metadata)
+            select (each.Metadata, each.Metadata.GetValueComparer().Snapshot(each.CurrentValue)),
+        ];
+
+    private static IEnumerable<PropertyEntry> Flatten(
+        IEnumerable<PropertyEntry> properties,
+        IEnumerable<ComplexPropertyEntry> objects,
+        IEnumerable<ComplexCollectionEntry> collections
+    ) =>
+        [
+            .. properties,
+            .. objects
+                .Where(static each => each.CurrentValue is not null)
+                .SelectMany(static each => Flatten(each.Properties, each.ComplexProperties, each.ComplexCollections)),
+            .. collections
+                .SelectMany(static list => list.CurrentValue?.Cast<object>().Select((_, i) => list[i]) ?? [])
+                .SelectMany(static each => Flatten(each.Properties, each.ComplexProperties, each.ComplexCollections)),
+        ];
+
+    /// <summary>An override of <c>SaveChanges</c> sets new times and versions in every attempt.</summary>
+    private static bool IsStamp(IProperty property) =>
+        (Nullable.GetUnderlyingType(property.ClrType) ?? property.ClrType) is var type
+        && (
+            type == typeof(DateTime)
+            || type == typeof(DateTimeOffset)
+            || (
+                property.IsConcurrencyToken && (type == typeof(Guid) || property.ValueGenerated != ValueGenerated.Never)
+            )
+            || (property.IsConcurrencyToken && property.Name.Contains("Version", StringComparison.OrdinalIgnoreCase))
+        );
+
+    private static bool Differ(
+        List<(IProperty Property, object? Value)> before,
+        List<(IProperty Property, object? Value)> after
+    ) =>
+        before.Count != after.Count
+        || before
+            .Zip(after)
+            .Any(static each =>
+                each.First.Property != each.Second.Property
+                || !each.First.Property.GetValueComparer().Equals(each.First.Value, each.Second.Value)
+            );
 }

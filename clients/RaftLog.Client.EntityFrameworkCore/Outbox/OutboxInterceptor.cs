@@ -19,6 +19,8 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
 
     internal OutboxWriter Writer => writer;
 
+    internal OutboxOptions Options => options;
+
     /// <summary>Set after a transaction with records has committed in this process.</summary>
     internal AsyncSignal Commits { get; } = new();
 
@@ -38,15 +40,7 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
     )
     {
         PendingOf(eventData)?.BeginSave();
-        return (options.OnSaving, eventData.Context) is ({ } hook, { } context)
-            ? CallAsync(PendingOf(context).RunHookAsync(() => hook(context, cancellationToken)))
-            : new(result);
-
-        async ValueTask<InterceptionResult<int>> CallAsync(ValueTask call)
-        {
-            await call.ConfigureAwait(false);
-            return result;
-        }
+        return new(result);
     }
 
     public int SavedChanges(SaveChangesCompletedEventData eventData, int result)
@@ -177,10 +171,10 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
         if (eventData.Context is not { } context)
             return;
         var pending = PendingOf(context);
-        if (pending.RolledBackToSavepoint(eventData.TransactionId) is not [_, ..] saved)
+        if (pending.RolledBackToSavepoint() is not [_, ..] saved)
             return;
         var kept = await read(new OutboxTable(context).IdsAmong(saved)).ConfigureAwait(false);
-        saved.FindAll(row => !kept.Contains(OutboxTable.IdOf(row))).ForEach(pending.Restore);
+        saved.FindAll(row => !kept.Contains(OutboxTable.IdOf(row))).ForEach(pending.RolledBack);
     }
 
     private PendingRecords? PendingOf(DbContextEventData eventData) =>

@@ -8,7 +8,8 @@ internal sealed class OutboxWriter(OutputSerializer serializer, Database databas
     /// <summary>Null until the host has started.</summary>
     internal RelayedTables? Relayed { get; set; }
 
-    internal async Task<Guid> AddAsync<TKey, TValue>(
+    /// <summary>Waits for the context's earlier call, as in <c>Task.WhenAll</c>, which may await a schema.</summary>
+    internal Task<Guid> AddAsync<TKey, TValue>(
         DbContext context,
         PendingRecords pending,
         string topic,
@@ -18,6 +19,24 @@ internal sealed class OutboxWriter(OutputSerializer serializer, Database databas
         CancellationToken ct
     )
     {
+        var adding = AddAfterAsync(pending.LastAdd, context, pending, topic, key, value, options, ct);
+        pending.LastAdd = adding;
+        return adding;
+    }
+
+    private async Task<Guid> AddAfterAsync<TKey, TValue>(
+        Task earlier,
+        DbContext context,
+        PendingRecords pending,
+        string topic,
+        TKey key,
+        TValue value,
+        RecordOptions options,
+        CancellationToken ct
+    )
+    {
+        await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
         // A record that can never be sent should fail its transaction, and not wait in the table.
         ArgumentNullException.ThrowIfNull(topic);
         if (

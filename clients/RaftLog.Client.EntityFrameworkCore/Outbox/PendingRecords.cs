@@ -1,44 +1,53 @@
+using System.Collections.Concurrent;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.ChangeTracking.Internal;
 using Microsoft.EntityFrameworkCore.Infrastructure;
-using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
 /// <summary>
-/// The unsaved records of one context (ADR 0045). Invariant: a record is stored by its first attempt, by a repeat of
-/// that attempt, or after <see cref="Keep"/>. An attempt is a save, or a transaction that begins while the record is
-/// pending. Not thread-safe, like the context.
+/// The uncommitted records of one context (ADR 0045). Invariant: a record is stored by its first attempt, by an exact
+/// repeat of a save, or after <see cref="Keep"/>. An attempt is a save, or a transaction that begins while the record
+/// is pending. Not thread-safe, like the context.
 /// </summary>
 internal sealed class PendingRecords(DbContext context)
 {
+    private const string AddedSince = "it was not saved, and another record was added since";
     private const string PartialSave =
         "A save with outbox records has failed in a transaction without savepoints, which may hold a part of it. Repeat all the work in a new transaction.";
 
     /// <summary>The save whose interceptors are running. EF Core reports no exception of an interceptor.</summary>
     private static readonly AsyncLocal<(PendingRecords Owner, int SavesBefore)> RunningSave = new();
 
+    private static readonly ConcurrentDictionary<Type, bool> OverridesSave = new();
+
+    /// <summary>An override may collect domain events, or fail, before any interceptor sees the save.</summary>
+    private readonly bool _overridesSave = OverridesSave.GetOrAdd(context.GetType(), static type =>
+        type.GetMethods()
+            .Any(static each =>
+                each.Name is nameof(DbContext.SaveChanges) or nameof(DbContext.SaveChangesAsync)
+                && each.DeclaringType != typeof(DbContext)
+            )
+    );
+
     private readonly List<PendingRecord> _records = [];
 
-    /// <summary>The changes for which saves have collected records that the application has discarded.</summary>
-    private readonly HashSet<ChangeSet> _changesWithoutRecords = [];
-
-    /// <summary>The saved rows that were still unsaved at a savepoint of the current transaction.</summary>
-    private readonly List<Row> _savedBehindSavepoint = [];
-
-    /// <summary>The change sets since the last time that no record was pending.</summary>
-    private readonly List<ChangeSet> _watched = [];
+    /// <summary>The saved records of the open transaction, whose rows are no longer tracked.</summary>
+    private readonly List<PendingRecord> _saved = [];
+    private readonly DroppedRecords _dropped = new();
     private Attempt? _attempt;
     private int _saves;
-    private bool _isInHook;
 
-    /// <summary>True during a save, and after one that an interceptor's exception has ended.</summary>
-    private bool _maySave;
+    /// <summary>True from the end of a save's hook until the end of that save.</summary>
+    private bool _hasCollected;
+    private Guid? _ownTransaction;
     private object? _transactionWithSavepoint;
     private Guid? _transactionWithPartialSave;
 
     internal RecordIds Ids { get; } = new();
+
+    internal Task LastAdd { get; set; } = Task.CompletedTask;
 
     /// <summary>True if a record was added since the relay was last signalled.</summary>
     internal bool AwaitsCommit { get; set; }
@@ -61,82 +70,80 @@ internal sealed class PendingRecords(DbContext context)
     /// <exception cref="InvalidOperationException">A repeated save would store the record twice.</exception>
     internal void Add(Row row)
     {
-        if (_attempt is { IsRetry: true })
+        // Clear detaches all rows, so the first one shows whether a pass over them is needed.
+        if (_records is not [var first, ..] || !IsTracked(first))
             Prune();
-
-        // A record that a save collects belongs to the save's changes, which outlive a rollback.
+        _dropped.OnAdded(row);
         var record = new PendingRecord(row)
         {
-            Transaction = IsInSave ? null : CurrentTransaction,
+            Transaction = CurrentTransaction,
             FollowsSavepoint = CurrentTransaction?.Equals(_transactionWithSavepoint) == true,
         };
         _records.Add(record);
         AwaitsCommit = true;
-        if (_attempt is { IsRetry: true })
-        {
-            // An interceptor adds its record after this save's check.
-            record.CollectedFor = _maySave ? _attempt.Changes : null;
-            if (!_isInHook)
-                ThrowIfInDoubt();
-        }
-        else if (IsInSave)
-        {
-            _attempt ??= NewAttempt(isSave: true);
-            (record.IsAttempted, record.CollectedFor) = (true, _attempt.Changes);
-        }
+        if (_overridesSave)
+            WatchEntities();
+        if (IsInSave)
+            Collect(record);
+        if (_hasCollected && _attempt is { IsRetry: true })
+            throw InDoubt(AddedSince);
     }
 
-    /// <summary>Checks a hook's records after its end, so that it can remove the event of each added record.</summary>
-    /// <inheritdoc cref="BeginSave" path="/exception"/>
-    internal async ValueTask RunHookAsync(Func<ValueTask> hook)
-    {
-        _isInHook = true;
-        try
-        {
-            await hook().ConfigureAwait(false);
-        }
-        finally
-        {
-            _isInHook = false;
-        }
+    /// <summary>Must not be called from an async method that ends before the save's interceptors.</summary>
+    internal void MarkFlow() => RunningSave.Value = (this, _saves);
 
-        if (_attempt is { IsRetry: true })
-            ThrowIfInDoubt();
-    }
-
-    /// <summary>Marks the caller's asynchronous flow, so it must not be called from an async method.</summary>
+    /// <inheritdoc cref="MarkFlow"/>
     /// <exception cref="InvalidOperationException">The application may no longer want a record.</exception>
     internal void BeginSave()
     {
         Prune();
-        ThrowIfInDoubt();
-        ThrowIfChangesLackRecords();
+        if (_records.Count > 0 && FindDoubt() is { } reason)
+            throw InDoubt(reason);
         var isRetry = IsInSave ? _attempt is { IsRetry: true } : _attempt is { IsSave: true };
-        _attempt = _records.Count == 0 ? null : NewAttempt(isSave: true) with { IsRetry = isRetry };
-        _records.ForEach(static each => (each.IsAttempted, each.IsStored) = (true, false));
-        (RunningSave.Value, _maySave) = ((this, _saves), true);
+        _attempt = _records.Count == 0 ? null : NewSave() with { IsRetry = isRetry };
+        foreach (var record in _records)
+        {
+            (record.IsAttempted, record.IsStored) = (true, false);
+            record.Saves.Add(_attempt!.Changes!); // A save with records has changes.
+        }
 
-        // Unlike the interceptor's method, the event includes concurrency conflicts. A pool removes the handler.
+        _hasCollected = false;
+        MarkFlow();
+
+        // Unlike the interceptor's method, the event includes concurrency conflicts. A pool removes the handlers.
         context.SaveChangesFailed -= OnSaveFailed;
         context.SaveChangesFailed += OnSaveFailed;
     }
 
+    /// <summary>Checks a save after its hook, which can therefore remove the event of each added record.</summary>
+    /// <exception cref="InvalidOperationException">The save has too many records, or too few.</exception>
+    internal void EndCollection()
+    {
+        CollectAdded();
+        if (_records.Exists(static each => each.IsCollected))
+            _attempt?.Changes?.Refresh();
+        if (_records.Exists(static each => !each.IsAttempted))
+            throw InDoubt(AddedSince);
+        _dropped.CheckSave();
+        _hasCollected = true;
+    }
+
     internal void EndSave()
     {
-        (_saves, _maySave) = (_saves + 1, false);
-        _records.ForEach(static each => each.IsStored = true);
+        (_saves, _hasCollected) = (_saves + 1, false);
+        var transaction = CurrentTransaction is Guid id && id != _ownTransaction ? null : CurrentTransaction;
+        _records.ForEach(each => (each.IsStored, each.StoredIn) = (true, transaction));
         Prune();
     }
 
     internal void FailSave()
     {
-        _maySave = false;
+        _hasCollected = false;
+        CollectAdded();
         if (_records.Count == 0)
             return;
-        _attempt ??= NewAttempt(isSave: true);
+        _attempt?.Changes?.OnFailed();
         PreventPartialCommit();
-        foreach (var record in _records.Where(static each => !each.IsAttempted))
-            (record.IsAttempted, record.CollectedFor) = (true, _attempt?.Changes);
     }
 
     /// <param name="id">The id of an explicit transaction, or an ambient one's information.</param>
@@ -145,15 +152,17 @@ internal sealed class PendingRecords(DbContext context)
         if (IsWriting)
             return;
         Prune();
+        _ownTransaction = id as Guid?;
         if (_attempt?.Transaction is { } earlier && IsCommitted(earlier))
             Committed(earlier);
+        _records.ForEach(each => each.PrecedesTransaction |= !id.Equals(each.Transaction));
         if (_attempt is not null)
         {
             _attempt = _attempt with { Transaction = _attempt.Transaction ?? id };
         }
         else if (_records.Count > 0)
         {
-            _attempt = NewAttempt(isSave: false) with { Transaction = id };
+            _attempt = new(id, Changes: null);
             _records.ForEach(static each => each.IsAttempted = true);
         }
     }
@@ -161,21 +170,28 @@ internal sealed class PendingRecords(DbContext context)
     /// <exception cref="InvalidOperationException">The transaction lacks a record that belongs to it.</exception>
     internal void CheckCommit(Guid id)
     {
+        if (IsWriting)
+            return;
         if (id == _transactionWithPartialSave)
             throw new InvalidOperationException(PartialSave);
         Prune();
-        var hasSave = _attempt is { IsSave: true } && id.Equals(_attempt.Transaction);
-        if (_records.Exists(each => !each.IsStored && (id.Equals(each.Transaction) || (hasSave && each.IsAttempted))))
+        if (_records.Exists(each => !each.IsStored && BelongsTo(each, id)))
             throw new InvalidOperationException(
                 "The transaction would commit without a record that belongs to it. Call SaveChanges or DiscardRecords before Commit."
             );
+        _dropped.CheckCommit(id);
     }
 
     /// <summary>The records that remain may be saved later.</summary>
     internal void Committed(object transaction)
     {
-        foreach (var record in _records.Where(each => transaction.Equals(each.Transaction)))
-            record.Transaction = null;
+        _saved.RemoveAll(each => transaction.Equals(each.StoredIn));
+        foreach (var record in _records)
+        {
+            record.Transaction = transaction.Equals(record.Transaction) ? null : record.Transaction;
+            record.StoredIn = transaction.Equals(record.StoredIn) ? null : record.StoredIn;
+        }
+
         if (!transaction.Equals(_attempt?.Transaction))
             return;
         _attempt = _attempt is { IsSave: true } ? _attempt with { Transaction = null } : null;
@@ -187,58 +203,46 @@ internal sealed class PendingRecords(DbContext context)
         if (IsWriting)
             return;
         Prune();
-        if (!transaction.Equals(_transactionWithSavepoint))
-            _savedBehindSavepoint.Clear();
         _transactionWithSavepoint = transaction;
         _records.ForEach(static each => each.PrecedesSavepoint = true);
     }
 
     /// <summary>EF Core does not name the savepoint, so it may be the transaction's first.</summary>
-    /// <returns>The saved rows to pass to <see cref="Restore"/> if the rollback has removed them.</returns>
-    internal List<Row> RolledBackToSavepoint(Guid transaction)
+    /// <returns>The saved rows to pass to <see cref="RolledBack"/> if the rollback has removed them.</returns>
+    internal List<Row> RolledBackToSavepoint()
     {
         if (IsWriting)
             return [];
         _records.ForEach(static each =>
             (each.IsRolledBack, each.IsStored) = (each.IsRolledBack || each.FollowsSavepoint, false)
         );
-        return transaction.Equals(_transactionWithSavepoint) ? [.. _savedBehindSavepoint] : [];
+        return _saved.ConvertAll(static each => each.Row);
     }
 
-    /// <summary>Tracks a row again. Its work precedes the savepoint, so a part of it may still commit.</summary>
-    internal void Restore(Row row)
+    internal void RolledBack(Row row)
     {
-        _savedBehindSavepoint.Remove(row);
-        new OutboxTable(context).AddAgain(row);
-        _records.Add(
-            new(row)
-            {
-                Transaction = CurrentTransaction,
-                IsRolledBack = true,
-                PrecedesSavepoint = true,
-            }
-        );
+        var record = _saved.First(each => each.Row == row);
+        Undo(record, precedes: record.PrecedesSavepoint);
     }
 
     internal void Keep()
     {
         Prune();
         _attempt = null;
-        for (var i = 0; i < _records.Count; i++)
-            _records[i] = new(_records[i].Row)
-            {
-                Transaction = CurrentTransaction,
-                CollectedFor = _records[i].CollectedFor,
-                PrecedesSavepoint = _records[i].PrecedesSavepoint,
-                FollowsSavepoint = _records[i].FollowsSavepoint,
-            };
+        _dropped.Clear();
+        _records.ForEach(each => each.Confirm(CurrentTransaction));
     }
 
     internal void Discard()
     {
         Prune();
-        _changesWithoutRecords.UnionWith(_records.Select(static each => each.CollectedFor).OfType<ChangeSet>());
-        _records.ForEach(each => context.Set<Row>(OutboxTable.Name).Entry(each.Row).State = EntityState.Detached);
+        _dropped.Discard();
+        foreach (var record in _records)
+        {
+            EntryOf(record).State = EntityState.Detached;
+            _dropped.Add(record.Row, SourcesOf(record), transaction: null);
+        }
+
         _records.Clear();
         _attempt = null;
     }
@@ -250,18 +254,62 @@ internal sealed class PendingRecords(DbContext context)
         List<Row> rows =
         [
             .. _records
-                .Where(each => !each.IsStored && !(hasFailed && each.IsAttempted))
+                .Where(each => !each.IsStored && !each.IsRolledBack && !(hasFailed && each.IsAttempted))
                 .Select(static each => each.Row),
         ];
         _records.Clear();
-        _changesWithoutRecords.Clear();
-        _savedBehindSavepoint.Clear();
-        (_attempt, _maySave) = (null, false);
+        _saved.Clear();
+        _dropped.Clear();
+        (_attempt, _hasCollected) = (null, false);
         return rows;
     }
 
     private static bool IsCommitted(object? transaction) =>
         transaction is TransactionInformation { Status: TransactionStatus.Committed };
+
+    private EntityEntry<Row> EntryOf(PendingRecord record) => context.Set<Row>(OutboxTable.Name).Entry(record.Row);
+
+    private bool IsTracked(PendingRecord record) => EntryOf(record).State == EntityState.Added;
+
+    private bool HasRolledBack(object? transaction) =>
+        transaction is not null && !transaction.Equals(CurrentTransaction) && !IsCommitted(transaction);
+
+    private bool BelongsTo(PendingRecord record, Guid transaction) =>
+        transaction.Equals(record.Transaction)
+        || (record.IsAttempted && _attempt is { IsSave: true } && transaction.Equals(_attempt.Transaction));
+
+    /// <summary>Returns the saves whose entities may have raised the record as a domain event.</summary>
+    private List<ChangeSet> SourcesOf(PendingRecord record) => record.IsCollected || _overridesSave ? record.Saves : [];
+
+    /// <summary>Adds the records of a synchronous save's interceptors, whose flow has no mark.</summary>
+    private void CollectAdded() =>
+        _records.FindAll(static each => each is { IsAttempted: false, IsCollected: false }).ForEach(Collect);
+
+    /// <summary>Such a record belongs to the save's changes, which outlive a rollback.</summary>
+    private void Collect(PendingRecord record)
+    {
+        _attempt = _attempt is { IsSave: true } ? _attempt : NewSave();
+        (record.IsCollected, record.IsAttempted, record.Transaction) = (true, !_attempt.IsRetry, null);
+        record.Saves.Add(_attempt.Changes!); // It is a save.
+    }
+
+    /// <summary>Handles a saved record that a rollback has removed.</summary>
+    /// <param name="record">The record.</param>
+    /// <param name="precedes">True if it is older than the undone work, so that repeating the work lacks it.</param>
+    private void Undo(PendingRecord record, bool precedes)
+    {
+        _saved.Remove(record);
+        if (!precedes || record.Saves.Exists(static each => each.IsCleared()))
+        {
+            _dropped.Add(record.Row, precedes ? record.Saves : SourcesOf(record), transaction: null);
+            return;
+        }
+
+        new OutboxTable(context).AddAgain(record.Row);
+        (record.Transaction, record.StoredIn) = (CurrentTransaction, null);
+        (record.IsRolledBack, record.IsStored, record.IsAttempted) = (true, false, false);
+        _records.Add(record);
+    }
 
     /// <summary>EF Core undoes a failed save only with a savepoint, which no ambient transaction has.</summary>
     private void PreventPartialCommit()
@@ -272,124 +320,104 @@ internal sealed class PendingRecords(DbContext context)
             _transactionWithPartialSave = transaction.TransactionId;
     }
 
-    private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs e)
-    {
-        FailSave();
-        if (e.Exception is DbUpdateConcurrencyException conflict)
-            _attempt?.Changes.OnConflict(conflict.Entries);
-    }
+    private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs e) => FailSave();
 
     private void OnStateChanged(object? sender, EntityStateChangedEventArgs e)
     {
-        foreach (var changes in _watched)
-            changes.OnStateChanged(e);
+        if (
+            e
+                is not {
+                    OldState: EntityState.Added or EntityState.Modified,
+                    NewState: EntityState.Unchanged or EntityState.Detached
+                }
+            || e.Entry.Metadata.Name == OutboxTable.Name
+            || IsWriting
+        )
+            return;
+        foreach (var changes in _records.SelectMany(static each => each.Saves).Concat(_dropped.Saves).Distinct())
+            changes.OnWithdrawn(e.Entry);
+
+        // Without a failure, applications replace owned entities, and mark added lookup rows as unchanged.
+        if (
+            _overridesSave
+            && !IsInSave
+            && !e.Entry.Metadata.IsOwned()
+            && (e.OldState, e.NewState) != (EntityState.Added, EntityState.Unchanged)
+        )
+            _records.ForEach(each => each.Withdrawn = e.Entry.Metadata.ClrType);
     }
 
     /// <summary>
-    /// Forgets the rows that are saved or detached. A tracked row would stay in a long-lived context, and would be a
-    /// duplicate key once the database reuses its number after a rollback.
+    /// Takes note of what has happened without an event: rows that are saved or cleared, and transactions that have
+    /// ended. A saved row is detached, because the database may reuse its number after a rollback.
     /// </summary>
     private void Prune()
     {
         _records.RemoveAll(record =>
         {
-            var entry = context.Set<Row>(OutboxTable.Name).Entry(record.Row);
-            if (entry.State == EntityState.Unchanged)
-            {
-                entry.State = EntityState.Detached;
-                if (record.PrecedesSavepoint)
-                    _savedBehindSavepoint.Add(record.Row);
-            }
-
-            return entry.State != EntityState.Added;
+            if (IsTracked(record))
+                return false;
+            EntryOf(record).State = EntityState.Detached;
+            if (!record.IsStored)
+                _dropped.Add(
+                    record.Row,
+                    SourcesOf(record),
+                    CurrentTransaction is Guid id && !record.IsCollected && BelongsTo(record, id) ? id : null
+                );
+            else if (record.StoredIn is not null)
+                _saved.Add(record);
+            return true;
         });
+        if (_saved is [var oldest, ..] && !oldest.StoredIn!.Equals(CurrentTransaction)) // It has a transaction.
+        {
+            _saved.RemoveAll(static each => IsCommitted(each.StoredIn));
+            _saved.FindAll(each => HasRolledBack(each.StoredIn)).ForEach(each => Undo(each, each.PrecedesTransaction));
+        }
+
         if (!_records.Exists(static each => each.IsAttempted))
             _attempt = null;
-        if (_records.Count == 0 && _changesWithoutRecords.Count == 0)
-            _watched.Clear();
     }
 
-    /// <summary>The hook or interceptor has taken the entities' events, and will not add their records again.</summary>
-    private void ThrowIfChangesLackRecords()
-    {
-        if (
-            _changesWithoutRecords.Select(static each => each.FindPending()).OfType<object>().FirstOrDefault() is
-            { } entity
-        )
-            throw new InvalidOperationException(
-                $"The change of a {entity.GetType().Name} would be saved without the domain events that an earlier save has collected, and that DiscardRecords has dropped. Call ChangeTracker.Clear() instead, and repeat all the work."
-            );
-        _changesWithoutRecords.Clear();
-    }
-
-    private void ThrowIfInDoubt()
-    {
-        if (_records.Count > 0 && FindDoubt() is { } reason)
-            throw new InvalidOperationException(
-                $"A record for topic {OutboxTable.TopicOf(_records[0].Row)} may belong to work that has failed: {reason}. After the failure, call DiscardRecords() to drop the unsaved records, or KeepRecords() to publish them."
-            );
-    }
+    private InvalidOperationException InDoubt(string reason) =>
+        new(
+            $"A record for topic {OutboxTable.TopicOf(_records[0].Row)} may belong to work that has failed: {reason}. After the failure, call DiscardRecords() to drop the unsaved records, or KeepRecords() to publish them."
+        );
 
     private string? FindDoubt()
     {
-        var current = CurrentTransaction;
-        if (_records.Exists(each => each.IsRolledBack || HasEnded(each.Transaction)))
+        if (_records.Exists(each => each.IsRolledBack || HasRolledBack(each.Transaction)))
             return "it was added or saved in a transaction that has rolled back";
-        if (_attempt is not { } attempt || (!attempt.IsSave && !HasEnded(attempt.Transaction)))
-            return null;
-        if (HasEnded(attempt.Transaction) && (current is null || !attempt.MayBeRepeating))
+        if (HasRolledBack(_attempt?.Transaction) && (CurrentTransaction is null || _attempt is { IsSave: false }))
             return "a transaction has rolled back since it was added";
+        if (_records.Find(static each => each.Withdrawn is not null)?.Withdrawn is { } type)
+            return $"it was not saved, and the change of a {type.Name} was withdrawn";
+        if (_attempt?.Changes is not { } changes)
+            return null;
         if (_records.Exists(static each => !each.IsAttempted))
-            return "it was not saved, and another record was added since";
-        return attempt.Changes.FindWithdrawn() is { } entity
-            ? $"it was not saved, and the change of a {entity.GetType().Name} was withdrawn"
+            return AddedSince;
+        return changes.FindDifference() is { } entity
+            ? $"it was not saved, and the change of a {entity.GetType().Name} is different now"
             : null;
-
-        bool HasEnded(object? transaction) =>
-            transaction is not null && !transaction.Equals(current) && !IsCommitted(transaction);
     }
 
-    private Attempt NewAttempt(bool isSave)
+    private Attempt NewSave()
     {
-        _watched.Add(new(context));
+        WatchEntities();
+        return new(CurrentTransaction, new(context));
+    }
+
+    private void WatchEntities()
+    {
         context.ChangeTracker.StateChanged -= OnStateChanged;
         context.ChangeTracker.StateChanged += OnStateChanged;
-        return new(isSave, CurrentTransaction, _watched[^1]);
     }
 
-    /// <param name="IsSave">False for a transaction without a save so far.</param>
     /// <param name="Transaction">The transaction in which it ran; null for none.</param>
-    /// <param name="Changes">The application's changes at its start.</param>
-    private sealed record Attempt(bool IsSave, object? Transaction, ChangeSet Changes)
+    /// <param name="Changes">The application's changes; null for a transaction without a save so far.</param>
+    private sealed record Attempt(object? Transaction, ChangeSet? Changes)
     {
-        private readonly ExecutionStrategy? _strategy = ExecutionStrategy.Current;
+        internal bool IsSave => Changes is not null;
 
         internal bool IsRetry { get; init; }
-
-        /// <summary>False for a transaction with other work, such as one that stores the failure in an audit table.</summary>
-        internal bool MayBeRepeating =>
-            (_strategy is not null && _strategy == ExecutionStrategy.Current) || (IsSave && !Changes.HasGrown());
-    }
-
-    private sealed class PendingRecord(Row row)
-    {
-        internal Row Row => row;
-
-        /// <summary>The transaction in which the record was added; null for none.</summary>
-        internal object? Transaction { get; set; }
-
-        /// <summary>The changes of the save whose hook or interceptor has added the record; null for none.</summary>
-        internal ChangeSet? CollectedFor { get; set; }
-
-        internal bool PrecedesSavepoint { get; set; }
-
-        internal bool FollowsSavepoint { get; init; }
-
-        internal bool IsRolledBack { get; set; }
-
-        internal bool IsAttempted { get; set; }
-
-        /// <summary>True after a save that does not accept its changes, and so leaves the row tracked as new.</summary>
-        internal bool IsStored { get; set; }
     }
 }

@@ -22,10 +22,10 @@ internal sealed class RelayedTables
     /// <exception cref="InvalidOperationException">No relay reads the context's table.</exception>
     internal async ValueTask CheckAsync(DbContext context, CancellationToken ct)
     {
-        var location = LocationOf(context);
-        if (_known.ContainsKey(location))
+        var (location, mayBeElsewhere) = (LocationOf(context), Interceptors.MayRedirect(context));
+        if (!mayBeElsewhere && _known.ContainsKey(location))
             return;
-        if (!await IsRelayedAsync(context, location, ct).ConfigureAwait(false))
+        if (!await IsRelayedAsync(context, mayBeElsewhere ? null : location, ct).ConfigureAwait(false))
             throw new InvalidOperationException(
                 $"No relay reads the table {location.Table} of this {_database.Name}, so the record would never be published. The relay uses the database and the schema that a context gets outside a request. Give all tenants one outbox with AddOutboxTables(schema), or run a relay for each database."
             );
@@ -40,16 +40,31 @@ internal sealed class RelayedTables
             context.Set<Row>(OutboxTable.Name).EntityType.GetSchemaQualifiedTableName()
         );
 
-    private async Task<bool> IsRelayedAsync(DbContext context, Location location, CancellationToken ct)
+    private async Task<bool> IsRelayedAsync(DbContext context, Location? location, CancellationToken ct)
     {
-        if (await _database.UseAsync(relay => Task.FromResult(LocationOf(relay))).ConfigureAwait(false) == location)
+        if (
+            location is not null
+            && await AsRelayAsync(relay => Task.FromResult(LocationOf(relay))).ConfigureAwait(false) == location
+        )
             return true;
         if (await RelayLease.ReadOutboxIdAsync(context, ct).ConfigureAwait(false) is not null)
             return true;
 
         // The first relay may not have started yet.
-        await _database.UseAsync(relay => RelayLease.CreateAsync(relay, [], ct)).ConfigureAwait(false);
+        await AsRelayAsync(async relay =>
+            {
+                await RelayLease.CreateAsync(relay, [], ct).ConfigureAwait(false);
+                return true;
+            })
+            .ConfigureAwait(false);
         return await RelayLease.ReadOutboxIdAsync(context, ct).ConfigureAwait(false) is not null;
+    }
+
+    /// <summary>The request's execution context would give the new context the request's tenant.</summary>
+    private Task<T> AsRelayAsync<T>(Func<DbContext, Task<T>> work)
+    {
+        using (ExecutionContext.SuppressFlow())
+            return Task.Run(() => _database.UseAsync(work));
     }
 
     private readonly record struct Location(string? ConnectionString, string? Table);

@@ -128,6 +128,76 @@ public class FailedWorkTests
             }
         );
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public Task An_entity_is_not_saved_again_without_the_record_that_a_rollback_took(bool isEvent, bool clears) =>
+        RunAsync([], async shop =>
+        {
+            var account = shop.Add(new Account { Id = 2 }).Entity;
+            if (!isEvent)
+                await Faults.AddRecordAsync(shop, 1);
+            await using (await shop.Database.BeginTransactionAsync(Ct))
+            {
+                if (isEvent)
+                    _faults.Events.Enqueue(1);
+                await shop.SaveChangesAsync(Ct);
+            }
+
+            if (clears)
+                shop.ChangeTracker.Clear();
+            await using var repeat = await shop.Database.BeginTransactionAsync(Ct);
+            shop.Add(account);
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
+        });
+
+    [Fact]
+    public Task An_entity_that_raises_its_event_again_is_saved_after_a_rollback() => RunAsync(["k:1"], async shop =>
+        {
+            var account = new Account { Id = 2 };
+            foreach (var commits in (bool[])[false, true])
+            {
+                await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+                shop.Add(account);
+                _faults.Events.Enqueue(1);
+                await shop.SaveChangesAsync(Ct);
+                await (commits ? transaction.CommitAsync(Ct) : transaction.RollbackAsync(Ct));
+            }
+        });
+
+    [Fact]
+    public Task A_transaction_commits_without_its_cleared_record_only_after_a_decision() => RunAsync([], async shop =>
+        {
+            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            await Faults.AddRecordAsync(shop, 1);
+            shop.ChangeTracker.Clear();
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync(Ct));
+            shop.DiscardRecords();
+            await transaction.CommitAsync(Ct);
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_save_with_another_value_or_entity_is_no_repeat(bool addsEntity) => RunAsync([], async shop =>
+        {
+            var account = shop.Add(new Account { Id = 2, Entries = "debited" }).Entity;
+            await Faults.AddRecordAsync(shop, 1);
+            _faults.Next = Fault.Statement;
+            await Assert.ThrowsAsync<DbUpdateException>(() => shop.SaveChangesAsync(Ct));
+
+            if (addsEntity)
+                shop.Add(new Account { Id = 3 });
+            else
+                account.Entries = "failed";
+
+            await AssertInDoubtAsync(shop);
+        });
+
     [Fact]
     public Task Nothing_commits_by_itself_after_a_deadlock()
     {

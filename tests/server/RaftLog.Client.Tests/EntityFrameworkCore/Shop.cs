@@ -3,7 +3,7 @@ using RaftLog.Client.EntityFrameworkCore;
 
 namespace RaftLog.Client.Tests.EntityFrameworkCore;
 
-internal sealed class Shop(DbContextOptions<Shop> options) : DbContext(options)
+internal class Shop(DbContextOptions<Shop> options) : DbContext(options)
 {
     internal DbSet<Effect> Effects => Set<Effect>();
 

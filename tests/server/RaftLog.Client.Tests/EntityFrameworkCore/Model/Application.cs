@@ -34,8 +34,15 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
     /// <summary>True if the context may track a record that the application no longer wants.</summary>
     private bool _hasUnwantedRecord;
 
-    /// <summary>True from <c>DiscardRecords</c> until a save has succeeded.</summary>
-    private bool _hasDiscarded;
+    /// <summary>True once a record may have been discarded, cleared or rolled back.</summary>
+    private bool _hasDropped;
+
+    /// <summary>True if the application has discarded events, which <c>KeepRecords</c> would give up.</summary>
+    private bool _lacksEvents;
+    private bool _hadRecordsAtBegin;
+
+    /// <summary>True if a rollback may have removed a saved record, which <c>Clear</c> does not always drop.</summary>
+    private bool _hasUndoneRecord;
 
     private enum Change
     {
@@ -152,11 +159,13 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
                 .ExecuteUpdateAsync(static set => set.SetProperty(each => each.Version, Guid.NewGuid()));
         }
 
+        // A validation precedes the outbox's check of the events that the save has collected.
+        var staysAmbiguous = _mayBeAmbiguous && fault == Fault.Validation;
         if (await TrySaveAsync(fault) is not { } failure)
             return;
         if (failure is not DbUpdateConcurrencyException && _random.Next(3) == 0)
         {
-            _mayBeAmbiguous = false; // A plain retry must work.
+            _mayBeAmbiguous = staysAmbiguous; // A plain retry must work.
             await SaveAsync();
         }
         else
@@ -196,7 +205,8 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
             faults.Next = fault;
             _ = isAsync ? await shop.SaveChangesAsync() : SaveSynchronously();
             _wanted.Clear();
-            (_mayBeAmbiguous, _hasUnwantedRecord, _hasDiscarded, HasForgottenRecord) = (false, false, false, false);
+            _hasUndoneRecord = false;
+            (_mayBeAmbiguous, _hasUnwantedRecord, _lacksEvents, HasForgottenRecord) = (false, false, false, false);
             return null;
         }
         catch (InvalidOperationException e)
@@ -223,13 +233,13 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
     {
         if (error.Message.Contains("Call ChangeTracker.Clear()", StringComparison.Ordinal))
         {
-            Assert.True(_hasDiscarded, $"Nothing was discarded: {error}");
+            Assert.True(_hasDropped, $"Nothing was dropped: {error}");
             await ClearAsync();
             return;
         }
 
         Assert.True(_mayBeAmbiguous, $"Nothing was ambiguous: {error}");
-        (var keeps, _hasUnwantedRecord) = (!_hasUnwantedRecord && _random.Next(2) == 0, false);
+        (var keeps, _hasUnwantedRecord) = (!_hasUnwantedRecord && !_lacksEvents && _random.Next(2) == 0, false);
         Steps.Add(keeps ? "keep the records" : "discard the records, and add the wanted ones");
         _mayBeAmbiguous = false;
         if (keeps)
@@ -239,7 +249,7 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
         }
 
         shop.DiscardRecords();
-        _hasDiscarded = true;
+        (_hasDropped, _lacksEvents) = (true, _wanted.Exists(static unit => unit.IsEvent));
         await AddWantedRecordsAsync();
     }
 
@@ -304,13 +314,14 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
         Steps.Add("clear");
         shop.ChangeTracker.Clear();
         Forget(static unit => unit.Change != Change.Statement);
-        (_mayBeAmbiguous, _hasUnwantedRecord) = (false, false);
+        (_mayBeAmbiguous, _hasUnwantedRecord, _hasDropped) = (_hasUndoneRecord, _hasUndoneRecord, true);
         return AddWantedRecordsAsync();
     }
 
     private async Task BeginAsync()
     {
         Steps.Add("begin");
+        _hadRecordsAtBegin = MayHaveRecords;
         _transaction = await shop.Database.BeginTransactionAsync();
     }
 
@@ -321,9 +332,10 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
         {
             await _transaction!.CommitAsync();
         }
-        catch (InvalidOperationException) when (MayHaveRecords)
+        catch (InvalidOperationException) when (MayHaveRecords || _hasDropped)
         {
             await SaveAsync();
+            shop.DiscardRecords();
             await _transaction!.CommitAsync();
         }
 
@@ -337,6 +349,7 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
         if (isExplicit)
             await _transaction!.RollbackAsync();
         await EndTransactionAsync();
+        NoteUndoneRecords();
         await HandleRollbackAsync(static _ => true);
     }
 
@@ -348,7 +361,7 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
 
     private Task HandleRollbackAsync(Predicate<Unit> isAffected)
     {
-        (_mayBeAmbiguous, HasForgottenRecord) = (true, false);
+        (_mayBeAmbiguous, _hasDropped, HasForgottenRecord) = (true, true, false);
         Forget(unit => unit.Change == Change.Statement && isAffected(unit));
         return ReactAsync(isAffected);
     }
@@ -410,6 +423,7 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
         {
             using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
             Steps.Add($"begin a scope that {(completes ? "completes" : "fails")}");
+            _hadRecordsAtBegin = MayHaveRecords;
             await AddAsync();
             hasFailed = _random.Next(2) == 0 && await TrySaveAsync(Fault.None) is not null;
             if (completes)
@@ -420,8 +434,17 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
             completes = false;
         }
 
-        if (!completes)
-            await HandleRollbackAsync(unit => unit.Id >= first);
+        if (completes)
+            return;
+        NoteUndoneRecords();
+        await HandleRollbackAsync(unit => unit.Id >= first);
+    }
+
+    /// <summary>A record from before a transaction returns if it was saved, unlike its unit's tracked change.</summary>
+    private void NoteUndoneRecords()
+    {
+        _hasUndoneRecord |= _hadRecordsAtBegin;
+        _hasUnwantedRecord |= _hadRecordsAtBegin;
     }
 
     private sealed record Unit(long Id, Change Change, bool IsEvent = false)

@@ -5,14 +5,14 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 namespace RaftLog.Client.EntityFrameworkCore.Inbox;
 
 /// <summary>
-/// Keeps a context from opening a second connection during an attempt. EF Core replaces a broken connection and forgets
-/// its transaction, so the handler's next statement would commit without the mark. Thread-safe.
+/// Keeps a handler's statements in the inbox's transaction: the handler cannot commit it, or open a second connection.
+/// EF Core replaces a broken connection and forgets its transaction. Thread-safe.
 /// </summary>
-internal sealed class ReconnectGuard : DbConnectionInterceptor
+internal sealed class TransactionGuard : DbConnectionInterceptor, IDbTransactionInterceptor
 {
     private readonly ConditionalWeakTable<DbContext, object?> _guarded = [];
 
-    internal static ReconnectGuard Instance { get; } = new();
+    internal static TransactionGuard Instance { get; } = new();
 
     public override InterceptionResult ConnectionOpening(
         DbConnection connection,
@@ -29,6 +29,24 @@ internal sealed class ReconnectGuard : DbConnectionInterceptor
         InterceptionResult result,
         CancellationToken cancellationToken = default
     ) => new(ConnectionOpening(connection, eventData, result));
+
+    public InterceptionResult TransactionCommitting(
+        DbTransaction transaction,
+        TransactionEventData eventData,
+        InterceptionResult result
+    ) =>
+        eventData.Context is { } context && _guarded.TryGetValue(context, out _)
+            ? throw new InvalidOperationException(
+                "The inbox commits its transaction itself. Remove the handler's Commit."
+            )
+            : result;
+
+    public ValueTask<InterceptionResult> TransactionCommittingAsync(
+        DbTransaction transaction,
+        TransactionEventData eventData,
+        InterceptionResult result,
+        CancellationToken cancellationToken = default
+    ) => new(TransactionCommitting(transaction, eventData, result));
 
     internal void Begin(DbContext context) => _guarded.AddOrUpdate(context, null);
 

@@ -1,0 +1,62 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using RaftLog.Client.EntityFrameworkCore;
+using RaftLog.Client.Tests.EntityFrameworkCore.Model;
+
+namespace RaftLog.Client.Tests.EntityFrameworkCore;
+
+/// <summary>A context whose override of <c>SaveChanges</c> runs before the outbox sees the save.</summary>
+public class OverriddenSaveTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public Task The_record_of_an_entity_that_fails_validation_is_not_saved_with_the_next() =>
+        RunAsync(async shop =>
+        {
+            var invalid = shop.Add(new Account { Id = 1 });
+            await Faults.AddRecordAsync(shop, 1);
+            shop.BeforeSave = static () => throw new FormatException();
+            await Assert.ThrowsAsync<FormatException>(() => shop.SaveChangesAsync(Ct));
+
+            (invalid.State, shop.BeforeSave) = (EntityState.Detached, null);
+        });
+
+    [Fact]
+    public Task An_entity_is_not_saved_without_its_discarded_event() =>
+        RunAsync(async shop =>
+        {
+            shop.Add(new Account { Id = 1 });
+            var conflicting = shop.Update(new Account { Id = 2 });
+            shop.BeforeSave = () => Faults.AddRecordAsync(shop, 1);
+            await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => shop.SaveChangesAsync(Ct));
+
+            (conflicting.State, shop.BeforeSave) = (EntityState.Detached, null);
+            shop.DiscardRecords();
+        });
+
+    /// <summary>Checks that the save after the work is rejected.</summary>
+    private static async Task RunAsync(Func<OverridingShop, Task> work)
+    {
+        await using var scene = await Scene.StartAsync();
+        var host = await scene.StartInstanceAsync(isPooled: false);
+        await using var scope = host.Services.CreateAsyncScope();
+        await using var shop = new OverridingShop(scope.ServiceProvider.GetRequiredService<DbContextOptions<Shop>>());
+        await work(shop);
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
+
+        Assert.Contains("KeepRecords()", failure.Message, StringComparison.Ordinal);
+    }
+
+    private sealed class OverridingShop(DbContextOptions<Shop> options) : Shop(options)
+    {
+        internal Func<Task>? BeforeSave { get; set; }
+
+        public override async Task<int> SaveChangesAsync(CancellationToken cancellationToken = default)
+        {
+            await (BeforeSave?.Invoke() ?? Task.CompletedTask);
+            return await base.SaveChangesAsync(cancellationToken);
+        }
+    }
+}
