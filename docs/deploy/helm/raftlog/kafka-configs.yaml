@@ -80,6 +80,8 @@ groups:
   - offsets.topic.num.partitions
   - offsets.topic.replication.factor
   - offsets.topic.segment.bytes
+  - raftlog.share.expiry.ms
+  - raftlog.share.expiry.policy
   - raftlog.share.partition.max.waiting.records
 transactions:
   - transaction.max.timeout.ms
