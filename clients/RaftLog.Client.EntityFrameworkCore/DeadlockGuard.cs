@@ -16,7 +16,7 @@ internal sealed partial class DeadlockGuard : DbCommandInterceptor, ISaveChanges
 {
     private readonly ConditionalWeakTable<IDbContextTransaction, DbException?> _deadlocks = [];
 
-    /// <summary>The transactions whose last command may fail while its rows are read, which no interceptor sees.</summary>
+    /// <summary>The transactions whose last query may fail among its rows, which no interceptor sees.</summary>
     private readonly ConditionalWeakTable<IDbContextTransaction, object?> _lockingReads = [];
 
     internal static DeadlockGuard Instance { get; } = new();

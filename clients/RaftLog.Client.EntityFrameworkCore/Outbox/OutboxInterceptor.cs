@@ -69,7 +69,7 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
     public Task SaveChangesCanceledAsync(DbContextEventData eventData, CancellationToken cancellationToken = default) =>
         Run(() => SaveChangesCanceled(eventData));
 
-    /// <summary>No event reports the start of a <see cref="TransactionScope"/>, but it enlists each connection.</summary>
+    /// <summary>No event reports a new <see cref="TransactionScope"/>, but it enlists each connection.</summary>
     public void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData)
     {
         if (Transaction.Current is { } ambient)

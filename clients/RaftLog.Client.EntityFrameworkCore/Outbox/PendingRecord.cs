@@ -30,7 +30,7 @@ internal sealed class PendingRecord(Row row)
     /// <summary>The transaction of the successful save, if this context can observe its commit.</summary>
     internal object? StoredIn { get; set; }
 
-    /// <summary>The type of an entity whose change was withdrawn, perhaps after a failure that nothing has reported.</summary>
+    /// <summary>The type of an entity whose change was withdrawn, perhaps after an unreported failure.</summary>
     internal Type? Withdrawn { get; set; }
 
     internal void Confirm(object? transaction) =>

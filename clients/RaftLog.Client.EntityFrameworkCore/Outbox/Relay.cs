@@ -72,8 +72,8 @@ internal sealed class Relay(Database database, RaftLogClient client, OutboxOptio
     }
 
     /// <summary>
-    /// Keeps a stopping host from leaving records behind the lease of a crashed relay. Otherwise a job that runs for less
-    /// than the lease's timeout would never publish again.
+    /// Keeps a stopping host from leaving records behind the lease of a crashed relay. Otherwise a job that runs for
+    /// less than the lease's timeout would never publish again.
     /// </summary>
     private async Task<bool> AwaitsLeaseAsync(RelayLease lease, CancellationToken ct)
     {
