@@ -22,6 +22,12 @@ public sealed class StorageOptions
     public bool FairSyncs { get; set; } = true;
 
     /// <summary>
+    /// The work that busy partitions may queue at the disk with <see cref="FairSyncs"/>. A shorter time lowers both the
+    /// latency of other partitions and the peak throughput.
+    /// </summary>
+    public TimeSpan FairSyncDelay { get; set; } = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>
     /// The bytes per second that the background scrub may read to check the stored segments; 0 disables the scrub.
     /// </summary>
     public long ScrubRate { get; set; } = 8 << 20;

@@ -37,6 +37,13 @@ internal static class StorageKeys
                 (o, v) => o.FairSyncs = v,
                 "Keeps the queue of the disk short, so that small writes do not wait behind the backlogs of busy partitions. It costs about a tenth of the peak throughput, and more on a disk whose fsyncs take over 20 ms."
             ),
+            Key(
+                "fairSyncDelay",
+                new Duration(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(200)),
+                o => o.FairSyncDelay,
+                (o, v) => o.FairSyncDelay = v,
+                "The work that busy partitions may queue at the disk with fairSyncs, and so about the delay that they add to other writes. A shorter time lowers the peak throughput."
+            ),
             Flag(
                 "directIo",
                 o => o.DirectIo,

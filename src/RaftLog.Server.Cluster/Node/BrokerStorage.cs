@@ -97,7 +97,7 @@ internal sealed class BrokerStorage : IDisposable
                 ?? new DiskThreads(
                     limits.Threads,
                     options.Storage.FairSyncs && !options.Node.IsInMemory
-                        ? new FlushWindow(time, metrics.Storage.FlushDelayed)
+                        ? new FlushWindow(time, options.Storage.FairSyncDelay, metrics.Storage.FlushDelayed)
                         : null,
                     logger
                 );

@@ -8,10 +8,10 @@ public sealed class FlushWindowTests
 {
     private readonly FakeTimeProvider _time = new();
     private readonly PriorityQueue<Backlog, DateTimeOffset> _running = new();
-    private readonly FlushWindow _window;
+    private TimeSpan _target = TimeSpan.FromMilliseconds(20);
     private DateTimeOffset _busyUntil;
 
-    public FlushWindowTests() => _window = new FlushWindow(_time);
+    private FlushWindow Window => field ??= new(_time, _target);
 
     [Theory]
     [InlineData(125, 1)]
@@ -28,6 +28,14 @@ public sealed class FlushWindowTests
     }
 
     [Fact]
+    public void A_shorter_target_shortens_the_queue()
+    {
+        _target = TimeSpan.FromMilliseconds(3);
+
+        Assert.InRange(Run(500, 0.2).QueueMax, TimeSpan.Zero, 2 * _target);
+    }
+
+    [Fact]
     public void The_window_shrinks_when_the_disk_becomes_slower()
     {
         Run(2000, 1);
@@ -40,7 +48,7 @@ public sealed class FlushWindowTests
     {
         var bytesPerSecond = Run(1000, fsyncMs: 40).Share * 1e9;
 
-        Assert.InRange(bytesPerSecond, 0.9 * FlushWindow.BytesMin / 0.04, FlushWindow.BytesMin / 0.04);
+        Assert.InRange(bytesPerSecond, 0.9 * Window.BytesMin / 0.04, Window.BytesMin / 0.04);
     }
 
     [Fact]
@@ -49,21 +57,17 @@ public sealed class FlushWindowTests
         var log = new Backlog { BacklogBytes = FlushWindow.LargeBytesMin };
         for (var i = 0; i < 100; i++)
         {
-            _window.Enter(log, hasWaited: false);
-            _window.Leave(log);
+            Window.Enter(log, hasWaited: false);
+            Window.Leave(log);
         }
 
-        Assert.Equal(FlushWindow.BytesMin / 2, _window.FlushBytesMax);
+        Assert.Equal(Window.BytesMin / 2, Window.FlushBytesMax);
     }
 
-    private static void AssertShort(TimeSpan queue, int megabytesPerSecond)
+    private void AssertShort(TimeSpan queue, int megabytesPerSecond)
     {
-        var smallest = TimeSpan.FromMicroseconds(FlushWindow.BytesMin / megabytesPerSecond);
-        Assert.InRange(
-            queue,
-            TimeSpan.Zero,
-            2 * (smallest > FlushWindow.DelayTarget ? smallest : FlushWindow.DelayTarget)
-        );
+        var smallest = TimeSpan.FromMicroseconds(Window.BytesMin / megabytesPerSecond);
+        Assert.InRange(queue, TimeSpan.Zero, 2 * (smallest > _target ? smallest : _target));
     }
 
     /// <summary>Returns the used share of the bandwidth and the longest queue, after the window has settled.</summary>
@@ -74,13 +78,13 @@ public sealed class FlushWindowTests
         var (busy, queueMax) = (TimeSpan.Zero, TimeSpan.Zero);
         for (var now = _time.GetUtcNow(); now < from + period; now = _time.GetUtcNow())
         {
-            while (_window.HasRoom)
+            while (Window.HasRoom)
             {
                 var (log, transfer) = (
                     new Backlog(),
-                    TimeSpan.FromMicroseconds(_window.FlushBytesMax / megabytesPerSecond)
+                    TimeSpan.FromMicroseconds(Window.FlushBytesMax / megabytesPerSecond)
                 );
-                _window.Enter(log, hasWaited: true);
+                Window.Enter(log, hasWaited: true);
                 _busyUntil = (_busyUntil > now ? _busyUntil : now) + transfer;
                 _running.Enqueue(log, _busyUntil + TimeSpan.FromMilliseconds(fsyncMs));
                 if (now >= from)
@@ -89,7 +93,7 @@ public sealed class FlushWindowTests
 
             Assert.True(_running.TryDequeue(out var finished, out var at));
             _time.SetUtcNow(at);
-            _window.Leave(finished);
+            Window.Leave(finished);
         }
 
         return (busy / period, queueMax);

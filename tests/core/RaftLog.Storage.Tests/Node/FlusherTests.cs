@@ -70,7 +70,10 @@ public sealed class FlusherTests
     public void Large_flushes_wait_in_order_for_the_window_and_small_flushes_overtake_them()
     {
         var delayed = 0;
-        using var flusher = new Flusher(threads: 4) { Window = new(new FakeTimeProvider(), () => delayed++) };
+        using var flusher = new Flusher(threads: 4)
+        {
+            Window = new(new FakeTimeProvider(), TimeSpan.FromMilliseconds(20), () => delayed++),
+        };
         static Gated Backlog() => new() { BacklogBytes = 100 << 20 };
         using Gated hung = Backlog(),
             second = Backlog(),
