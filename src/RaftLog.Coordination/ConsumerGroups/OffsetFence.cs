@@ -27,8 +27,20 @@ internal sealed class OffsetFence(GroupContext context)
     {
         var isFenced = stored.IsFenced || HadMembers(groupId) || moved.Position < stored.Position;
         if (isFenced || _groups.ContainsKey(groupId))
-            _groups[groupId] = new() { MovedAtMs = moved.CommittedAtMs };
-        return moved with { IsFenced = isFenced };
+        {
+            var removed = _groups.GetValueOrDefault(groupId)?.RemovedMembers ?? [];
+            removed.UnionWith(
+                from member in context.Find<ConsumerGroup>(groupId)?.Members ?? []
+                where !member.IsClassic
+                select KeyOf(member)
+            );
+            _groups[groupId] = new() { MovedAtMs = moved.CommittedAtMs, RemovedMembers = removed };
+        }
+
+        return moved with
+        {
+            IsFenced = isFenced,
+        };
     }
 
     internal void Replay(OffsetRecord record)
@@ -50,9 +62,10 @@ internal sealed class OffsetFence(GroupContext context)
         if (!isConsumer)
             return;
         readers.Add((caller.ClientHost, null));
-        if (group.Fetchers.Count >= ReadersMax)
-            group.Fetchers.Clear();
-        group.Fetchers.Add(string.IsNullOrEmpty(memberId) ? caller.ClientHost : memberId);
+        var client = (caller.ClientHost, caller.ClientId);
+        group.RemovedMembers.RemoveWhere(each =>
+            string.IsNullOrEmpty(memberId) ? each.Client == client : each.Id == memberId
+        );
     }
 
     /// <summary>Returns the partitions whose fenced offsets a commit would advance.</summary>
@@ -93,7 +106,7 @@ internal sealed class OffsetFence(GroupContext context)
                 return (ErrorCode.CoordinatorLoadInProgress, true);
 
             // UNKNOWN_MEMBER_ID makes a producer abort its transaction, but would make a member rejoin at every commit.
-            return position <= end && !MayHoldOldBatch(caller, group, key, commit, memberId, nowMs)
+            return position <= end && !MayHoldOldBatch(group, key, commit, memberId, nowMs)
                 ? (ErrorCode.None, false)
                 : Reject(caller, key, isTransactional ? ErrorCode.UnknownMemberId : ErrorCode.OffsetOutOfRange);
         }
@@ -106,12 +119,14 @@ internal sealed class OffsetFence(GroupContext context)
         return (ErrorCode.None, isMember || isTransactional || !knowsBranch);
     }
 
+    private static (string Id, (string Host, string ClientId) Client) KeyOf(ConsumerMember member) =>
+        (member.Id, (member.Metadata.ClientHost, member.Metadata.ClientId));
+
     /// <summary>
-    /// Java's client of the consumer protocol rejoins while its application processes a batch, and fetches its offsets
-    /// only in the next poll. An application that seeks never fetches them, so the poll's time limit ends the wait.
+    /// Java's client of the consumer protocol rejoins with its old id during a batch, and fetches its offsets only in
+    /// the next poll. An application that seeks never fetches them, so the poll's time limit ends the wait.
     /// </summary>
     private bool MayHoldOldBatch(
-        in GroupCaller caller,
         FencedGroup group,
         OffsetKey key,
         OffsetCommitRequest.Partition commit,
@@ -121,8 +136,7 @@ internal sealed class OffsetFence(GroupContext context)
         memberId is not null
         && context.Find<ConsumerGroup>(key.GroupId)?.Find(memberId) is { IsClassic: false } member
         && nowMs - group.MovedAtMs < member.Metadata.RebalanceTimeoutMs
-        && !group.Fetchers.Contains(memberId)
-        && !group.Fetchers.Contains(caller.ClientHost)
+        && group.RemovedMembers.Contains(KeyOf(member))
         && !(commit.CommittedLeaderEpoch >= ElectedEpochOf(key));
 
     /// <summary>True if a client that commits without a generation has seen the group since the branch.</summary>
@@ -167,8 +181,8 @@ internal sealed class OffsetFence(GroupContext context)
         /// <summary>Null if the offsets were moved in an earlier term, whose readers are unknown.</summary>
         internal long? MovedAtMs { get; init; }
 
-        /// <summary>The members that have fetched offsets, and the hosts of those that send no member id.</summary>
-        internal HashSet<string> Fetchers { get; } = new(StringComparer.Ordinal);
+        /// <summary>The members of the consumer protocol that a move has removed, until they fetch offsets.</summary>
+        internal HashSet<(string Id, (string Host, string ClientId) Client)> RemovedMembers { get; init; } = [];
 
         /// <summary>A null client id stands for a consumer's transactional producer.</summary>
         internal HashSet<(string Host, string? ClientId)> Readers { get; } = [];

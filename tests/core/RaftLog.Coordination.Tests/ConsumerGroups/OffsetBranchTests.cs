@@ -61,17 +61,17 @@ public sealed class OffsetBranchTests
         _bench.JoinConsumer("a");
         _bench.Commit(20, "a", generation: 1, version: 9);
         Learn(Elected);
-        var epoch = _bench.JoinConsumer("b").MemberEpoch;
-        Assert.Equal(ErrorCode.None, _bench.Commit(10, "b", epoch, version: 9));
-        Assert.Equal(expected, _bench.Commit(20, "b", epoch, version: 9, producerId: producerId));
+        var epoch = _bench.JoinConsumer("a").MemberEpoch;
+        Assert.Equal(ErrorCode.None, _bench.Commit(10, "a", epoch, version: 9));
+        Assert.Equal(expected, _bench.Commit(20, "a", epoch, version: 9, producerId: producerId));
         _bench.FetchOne();
 
         _bench.HighWatermark = null;
-        Assert.Equal(ErrorCode.CoordinatorLoadInProgress, _bench.Commit(12, "b", epoch, version: 9));
+        Assert.Equal(ErrorCode.CoordinatorLoadInProgress, _bench.Commit(12, "a", epoch, version: 9));
         _bench.HighWatermark = 12;
-        Assert.Equal(expected, _bench.Commit(20, "b", epoch, version: 9, producerId: producerId));
-        Assert.Equal(ErrorCode.None, _bench.Commit(12, "b", epoch, version: 9));
-        Assert.Equal(ErrorCode.None, _bench.Commit(20, "b", epoch, version: 9));
+        Assert.Equal(expected, _bench.Commit(20, "a", epoch, version: 9, producerId: producerId));
+        Assert.Equal(ErrorCode.None, _bench.Commit(12, "a", epoch, version: 9));
+        Assert.Equal(ErrorCode.None, _bench.Commit(20, "a", epoch, version: 9));
     }
 
     [Theory]
