@@ -22,7 +22,7 @@ internal sealed class BackedUpTopics(ClusterBackup backup, string backupId)
         var hint = "";
         await foreach (var copy in backup.Metadata.ReadAllAsync(backupId, []))
         {
-            hint = copy.PreviousFolderHint;
+            hint = hint.Length > 0 ? hint : copy.PreviousFolderHint;
             if (
                 copy.Image.TopicsByName.TryGetValue(name, out var topic)
                 && topic.Id == (topicId ?? topic.Id)

@@ -51,7 +51,7 @@ internal sealed class BackupComparison(RemoteStorage storage, MetadataImage imag
             var restore = topic.Name switch
             {
                 TopicNames.ConsumerOffsets =>
-                    $"Groups would repeat records, or follow auto.offset.reset if all their commits are lost. To accept that, add --force. To save the groups' offsets, restore backup {folder} into a scratch cluster. Then stop the groups, elect with --force, and set their offsets with 'raftlog group seek'.",
+                    $"Groups would repeat records, or follow auto.offset.reset if all their commits are lost. To accept that, add --force. To save the groups' offsets, restore backup {folder} into a scratch cluster. Then stop the groups, elect with --force, and set their offsets with 'raftlog group seek'. Where an election may have lost records, seek no further than its first lost offset.",
                 _ when topic.IsInternal =>
                     $"To save them, restore backup {folder} into a scratch cluster. Then elect with --force, and copy the lost schemas with 'raftlog schema import'.",
                 _ when topic.IsMirrored =>
