@@ -187,10 +187,20 @@ internal sealed class SourceController(
     /// <summary>Runs beside the rounds, so that a slow registry holds back no topic and no group.</summary>
     private async Task<TimeSpan> CopySchemasAsync(SchemaFollower follower, CancellationToken ct)
     {
-        if (RunningMirror is null)
+        if (RunningMirror is not { } mirror)
         {
             follower.Reset();
             return IdleInterval;
+        }
+
+        try
+        {
+            // The empty registry of a new cluster at the source's address would delete every subject.
+            (await source.ReadMetadataAsync([], ct)).RequireClusterOf(mirror);
+        }
+        catch (SourceException)
+        {
+            return Interval; // The rounds report it.
         }
 
         var started = services.Time.GetTimestamp();

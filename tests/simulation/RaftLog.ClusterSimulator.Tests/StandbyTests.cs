@@ -1,8 +1,10 @@
 using System.Text.Json;
 using RaftLog.Admin;
 using RaftLog.Admin.Models;
+using RaftLog.ClusterSimulator.Clients;
 using RaftLog.Configs;
 using RaftLog.Primitives;
+using RaftLog.Server.Configuration;
 
 namespace RaftLog.ClusterSimulator.Tests;
 
@@ -31,6 +33,45 @@ public sealed class StandbyTests
 
             Assert.True(last > first);
             Assert.Equal(last, await ReadCheckpointAsync(standby));
+        });
+
+    [Fact]
+    public Task An_empty_cluster_at_the_address_of_the_primary_deletes_no_subject() =>
+        SimulateAsync(async () =>
+        {
+            const string Subjects = """["orders-value"]""";
+            var primary = new ScenarioCluster(1);
+            await primary.StartAsync(1, WithRegistry);
+            var standby = new ScenarioCluster(1, source: primary);
+            await standby.StartAsync(1, WithRegistry);
+            var registration = new HttpCall("POST", "/subjects/orders-value/versions", """{"schema":"\"int\""}""");
+            await EventuallyAsync(async () =>
+                await SendAsync(primary, registration) is not null && await ListAsync(primary) == Subjects
+            );
+            await ApplyAsync(standby, "start", "{}");
+            await EventuallyAsync(async () => await ListAsync(standby) == Subjects);
+
+            primary.Kill(1);
+            primary.Wipe(1);
+            await primary.StartAsync(1, WithRegistry);
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(70));
+
+            Assert.Equal(("[]", Subjects), (await ListAsync(primary), await ListAsync(standby)));
+
+            static void WithRegistry(BrokerOptions options)
+            {
+                options.SchemaRegistry.Port = 8081;
+                foreach (var source in options.MirrorSources)
+                    source.SchemaRegistry.Url = "http://primary.invalid";
+            }
+
+            static Task<string?> ListAsync(ScenarioCluster cluster) => SendAsync(cluster, new("GET", "/subjects"));
+
+            static async Task<string?> SendAsync(ScenarioCluster cluster, HttpCall call)
+            {
+                var client = cluster.NewClient("registry");
+                return (await call.SendAsync(client.Cluster, client.Time))?.Body;
+            }
         });
 
     [Fact]
