@@ -51,7 +51,11 @@ internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cl
     }
 
     /// <summary>Reports the records that a replacement drops, and so the offsets to which groups go back.</summary>
-    internal async Task<string[]> WarnAsync(RestorePoint[] points, Branch[] branches)
+    internal async Task<string[]> WarnAsync(
+        RestorePoint[] points,
+        Branch[] branches,
+        IReadOnlyList<PartitionUpload> incomplete
+    )
     {
         if (cluster.Image.FormatLevel < ClusterFeatures.BranchLevel)
             return existing.Id == points[0].Topic.Id
@@ -61,10 +65,10 @@ internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cl
                     $"The existing topic {existing.Name} has another id than the topic in the backup. The offsets of its groups may refer to other records, and skip restored ones. Check them, and set them with 'raftlog group seek'.",
                 ];
 
-        var ends = (await backup.Progress.ReadLeadersAsync()).ToLookup(
-            static each => each.Partition,
-            static each => each.End
-        );
+        // A leader reports the end of its uploads, which is the end of its log only if they are complete.
+        var ends = (await backup.Progress.ReadLeadersAsync())
+            .ExceptBy(incomplete.Select(static each => each.Partition), static each => each.Partition)
+            .ToLookup(static each => each.Partition, static each => each.End);
         var dropped =
             from index in Enumerable.Range(0, existing.Partitions.Length)
             let current = existing.BranchOf(index)

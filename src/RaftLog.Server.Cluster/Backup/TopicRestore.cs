@@ -64,11 +64,6 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         // What the running partitions have not uploaded yet would be missing, and with a replacement also lost.
         var isLive = isOwn && cluster.Image.TopicsById.ContainsKey(topic.Id);
         var uploads = await UploadAsync(isLive ? topic : null, existing, order.IsDryRun);
-        if (existing is not null && uploads.Any(static each => each.IsRunning))
-            throw new BackupException(
-                ErrorCode.PolicyViolation,
-                $"The backup of topic '{existing.Name}' is still being uploaded or verified. Repeat this command to wait for that."
-            );
         if (isLive && order.BeforeMs is null)
             (metadata, topic) = await new BackedUpTopics(backup, order.From).FindAsync(
                 order.Topic,
@@ -92,7 +87,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         var branches = Array.ConvertAll(points, point => point.BranchAs(restored.Id, SharesBranches(order.From)));
         var ofReplacement = replacement is null
             ? WarnOfTransactions(metadata)
-            : await replacement.WarnAsync(points, branches);
+            : await replacement.WarnAsync(points, branches, uploads);
         var kept = replacement is null ? [] : await replacement.ListNotUploadedAsync(uploads);
         var report = await start.RunAsync(
             survey,
@@ -277,9 +272,15 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         ];
         if (led.Count == 0)
             return [];
-        return replaced is not null && !isDryRun
-            ? await backup.VerifyAsync(replaced.Id, led, CancellationToken.None)
-            : (await backup.BackUpAsync(new UploadOrder(Partitions: led), CancellationToken.None)).Incomplete;
+        if (replaced is null || isDryRun)
+            return (await backup.BackUpAsync(new UploadOrder(Partitions: led), CancellationToken.None)).Incomplete;
+        var incomplete = await backup.VerifyAsync(replaced.Id, led, CancellationToken.None);
+        return incomplete.Any(static each => each.IsRunning)
+            ? throw new BackupException(
+                ErrorCode.PolicyViolation,
+                $"The backup of topic '{replaced.Name}' is still being uploaded or verified. Repeat this command to wait for that."
+            )
+            : incomplete;
     }
 
     private async Task<RestorePoint[]> WithLiveProblemsAsync(
