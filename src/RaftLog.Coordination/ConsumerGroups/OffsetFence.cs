@@ -1,5 +1,4 @@
 using System.Collections.ObjectModel;
-using RaftLog.Coordination.ConsumerGroups.Consumer;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
@@ -29,11 +28,7 @@ internal sealed class OffsetFence(GroupContext context)
         if (isFenced || _groups.ContainsKey(groupId))
         {
             var removed = _groups.GetValueOrDefault(groupId)?.RemovedMembers ?? [];
-            removed.UnionWith(
-                from member in context.Find<ConsumerGroup>(groupId)?.Members ?? []
-                where !member.IsClassic
-                select KeyOf(member)
-            );
+            removed.UnionWith(context.Find<Group>(groupId)?.RejoiningMembers ?? []);
             _groups[groupId] = new() { MovedAtMs = moved.CommittedAtMs, RemovedMembers = removed };
         }
 
@@ -64,7 +59,7 @@ internal sealed class OffsetFence(GroupContext context)
         readers.Add((caller.ClientHost, null));
         var client = (caller.ClientHost, caller.ClientId);
         group.RemovedMembers.RemoveWhere(each =>
-            string.IsNullOrEmpty(memberId) ? each.Client == client : each.Id == memberId
+            string.IsNullOrEmpty(memberId) ? (each.ClientHost, each.ClientId) == client : each.Id == memberId
         );
     }
 
@@ -119,9 +114,6 @@ internal sealed class OffsetFence(GroupContext context)
         return (ErrorCode.None, isMember || isTransactional || !knowsBranch);
     }
 
-    private static (string Id, (string Host, string ClientId) Client) KeyOf(ConsumerMember member) =>
-        (member.Id, (member.Metadata.ClientHost, member.Metadata.ClientId));
-
     /// <summary>
     /// Java's client of the consumer protocol rejoins with its old id during a batch, and fetches its offsets only in
     /// the next poll. An application that seeks never fetches them, so the poll's time limit ends the wait.
@@ -133,10 +125,7 @@ internal sealed class OffsetFence(GroupContext context)
         string? memberId,
         long nowMs
     ) =>
-        memberId is not null
-        && context.Find<ConsumerGroup>(key.GroupId)?.Find(memberId) is { IsClassic: false } member
-        && nowMs - group.MovedAtMs < member.Metadata.RebalanceTimeoutMs
-        && group.RemovedMembers.Contains(KeyOf(member))
+        group.RemovedMembers.Any(each => each.Id == memberId && nowMs - group.MovedAtMs < each.RebalanceTimeoutMs)
         && !(commit.CommittedLeaderEpoch >= ElectedEpochOf(key));
 
     /// <summary>True if a client that commits without a generation has seen the group since the branch.</summary>
@@ -182,7 +171,7 @@ internal sealed class OffsetFence(GroupContext context)
         internal long? MovedAtMs { get; init; }
 
         /// <summary>The members of the consumer protocol that a move has removed, until they fetch offsets.</summary>
-        internal HashSet<(string Id, (string Host, string ClientId) Client)> RemovedMembers { get; init; } = [];
+        internal HashSet<RejoiningMember> RemovedMembers { get; init; } = [];
 
         /// <summary>A null client id stands for a consumer's transactional producer.</summary>
         internal HashSet<(string Host, string? ClientId)> Readers { get; } = [];
