@@ -98,6 +98,13 @@ internal sealed class DeadLetter
         return record with { Headers = [.. record.Headers, new(OriginHeader, Encoding.UTF8.GetBytes(origin))] };
     }
 
+    /// <summary>Undoes <see cref="WithOrigin"/>, for a record that fits its topic only as it was produced.</summary>
+    internal static RawRecord WithoutOrigin(RawRecord record) =>
+        record with
+        {
+            Headers = [.. record.Headers.Where(static each => each.Key != OriginHeader)],
+        };
+
     /// <summary>
     /// False if the timestamp shows that another record has taken the offset, as after a restore from a backup.
     /// </summary>

@@ -23,7 +23,7 @@ internal sealed class LetterProducer(IRedriveCluster cluster, LetterSources sour
     /// <summary>Returns the letters, with a problem for each record that was not acknowledged.</summary>
     internal async Task<List<ResolvedLetter>> SendAsync(List<ResolvedLetter> chunk)
     {
-        var failures = await Task.WhenAll(chunk.Select(result => TrySendAsync(result, Codecs[0])));
+        var failures = await Task.WhenAll(chunk.Select(result => TrySendAsync(result, result.Record, Codecs[0])));
         List<ResolvedLetter> results = [];
         foreach (var (i, (result, first)) in chunk.Zip(failures).Index())
         {
@@ -63,19 +63,22 @@ internal sealed class LetterProducer(IRedriveCluster cluster, LetterSources sour
     private async Task<CallError?> TrySendAloneAsync(ResolvedLetter result)
     {
         CallError? failure = null;
-        foreach (var codec in Codecs)
+        foreach (var record in (RawRecord[])[result.Record, DeadLetter.WithoutOrigin(result.Record)])
         {
-            failure = await TrySendAsync(result, codec);
-            if (!IsTooLarge(failure))
-                break;
+            foreach (var codec in Codecs)
+            {
+                failure = await TrySendAsync(result, record, codec);
+                if (!IsTooLarge(failure))
+                    return failure;
+            }
         }
 
         return failure;
     }
 
-    private async Task<CallError?> TrySendAsync(ResolvedLetter result, CompressionCodec codec)
+    private async Task<CallError?> TrySendAsync(ResolvedLetter result, RawRecord record, CompressionCodec codec)
     {
-        if (result is not { Problem: null, Letter.Source: { } source, Record: var record })
+        if (result is not { Problem: null, Letter.Source: { } source })
             return null;
         try
         {

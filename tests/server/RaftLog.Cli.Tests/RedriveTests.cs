@@ -360,6 +360,7 @@ public class RedriveTests(LiveCluster live)
     public async Task Only_the_record_of_a_committed_transaction_is_sent(bool commits, bool endsBeforeLetter)
     {
         await _scene.DoAsync("queue create mailers orders");
+        await _scene.DoAsync("group config set mailers share.isolation.level=read_uncommitted");
         await using var producer = live.Client.CreateProducer<string, string>(
             new() { TransactionalId = _scene.Orders }
         );
