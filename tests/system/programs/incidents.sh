@@ -30,7 +30,7 @@ cause_stuck_member() {
   raftlog topic create orders -p 1 && seq 20000 | produce orders || return
   launch member kcat -b "$servers" -G billing -q -X auto.offset.reset=earliest -X enable.auto.offset.store=false -X enable.auto.commit=false orders
   local sent=0
-  until is_firing GroupFallsBehind || ((sent == 100)); do produce orders <<<"$((++sent))" && sleep 1; done
+  until is_firing GroupFallsBehind || ((sent == 100)); do ((++sent)) && produce orders <<<"$sent" && sleep 1; done
   is_firing GroupFallsBehind && seq "$((100 - sent))" | produce orders
 }
 cure_stuck_member() { crash member; raftlog topic delete orders --yes; }
