@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Reflection;
+using System.Transactions;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
@@ -27,6 +28,11 @@ internal sealed class Database(IServiceProvider root, string name, Func<IService
         // An unsampled parent keeps each poll from becoming a trace of its own.
         using var parent = Activity.Current is null ? new Activity(name) : null;
         parent?.Start();
+
+        // A host may start inside a test's transaction.
+        using var ambient = Transaction.Current is null
+            ? null
+            : new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
         var scope = root.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {

@@ -11,10 +11,10 @@ internal static class Providers
 
     internal static bool IsSqlServer(this DbContext context) => context.HasProvider("SqlServer");
 
-    /// <summary>True for a deadlock or a serialization failure. MariaDB's error 1020 is the latter.</summary>
+    /// <summary>True for a deadlock or a serialization failure. Not every MySQL driver sets the SQLSTATE.</summary>
     internal static bool IsConflict(DbException error) =>
         error.SqlState is "40001" or "40P01"
-        || error.Data["Server Error Code"] is 1020
+        || error.Data["Server Error Code"] is 1020 or 1213
         || SqlServerNumberOf(error) == "1205";
 
     /// <summary>

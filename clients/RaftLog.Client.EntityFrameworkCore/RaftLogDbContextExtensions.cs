@@ -39,7 +39,7 @@ public static class RaftLogDbContextExtensions
     }
 
     /// <summary>
-    /// Confirms the unsaved records after a failed save or a rollback, so that the next save stores exactly these.
+    /// Confirms the unsaved records after a failed save or a rollback, so that the next save stores them.
     /// </summary>
     /// <param name="context">A context for which <c>AddOutbox</c> is registered.</param>
     /// <exception cref="InvalidOperationException">The context has no outbox.</exception>

@@ -164,8 +164,8 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
         await RequireMarkAsync(mark, ct).ConfigureAwait(false);
 
         // The application's code also runs in and after the save.
-        if (await db.SaveChangesAsync(ct).ConfigureAwait(false) > 0)
-            await RequireMarkAsync(mark, ct).ConfigureAwait(false);
+        await db.SaveChangesAsync(ct).ConfigureAwait(false);
+        await RequireMarkAsync(mark, ct).ConfigureAwait(false);
         return true;
     }
 

@@ -4,21 +4,28 @@ using Microsoft.EntityFrameworkCore.Metadata;
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
 /// <summary>The application's changes in one save, and what has become of them since.</summary>
-internal sealed class ChangeSet(DbContext context)
+/// <param name="context">The context.</param>
+/// <param name="ignoresTimes">True if the context may stamp new times before a repeat is compared.</param>
+internal sealed class ChangeSet(DbContext context, bool ignoresTimes)
 {
     private readonly HashSet<object> _detached = new(ReferenceEqualityComparer.Instance);
     private readonly HashSet<object> _reloaded = new(ReferenceEqualityComparer.Instance);
     private Dictionary<object, EntityState> _states = StatesOf(context);
-    private List<(EntityEntry Entry, List<(IProperty Property, object? Value)> Values)> _failedValues = [];
+    private List<(EntityEntry Entry, List<(IProperty Property, object? Value)> Values)>? _failedValues;
 
     /// <summary>Includes the changes that the save's interceptors have made.</summary>
     internal void Refresh() => _states = StatesOf(context);
 
-    /// <summary>Values are copied only now, so that a successful save does not pay for that.</summary>
-    internal void OnFailed()
+    /// <summary>Call after a failure, or before one that would go unreported.</summary>
+    internal void CopyValues()
     {
         Refresh();
-        _failedValues = [.. ChangesOf(context).Select(static entry => (entry, ValuesOf(entry)))];
+        _failedValues =
+        [
+            .. ChangesOf(context)
+                .Where(static each => each.State != EntityState.Deleted)
+                .Select(entry => (entry, ValuesOf(entry))),
+        ];
     }
 
     /// <summary>A reloaded entity that is modified again has its old state, but another change.</summary>
@@ -29,9 +36,14 @@ internal sealed class ChangeSet(DbContext context)
     internal object? FindDifference()
     {
         var states = StatesOf(context);
-        return _states.FirstOrDefault(each => !IsSame(each.Key, each.Value)).Key
-            ?? states.Keys.FirstOrDefault(entity => !_states.ContainsKey(entity))
-            ?? _failedValues.Find(static each => Differ(each.Values, ValuesOf(each.Entry))).Entry?.Entity;
+        var withdrawn = _states.FirstOrDefault(each => !IsSame(each.Key, each.Value)).Key;
+
+        // Without copied values, this save may still be running, and its interceptors may add changes.
+        return _failedValues is null
+            ? withdrawn
+            : withdrawn
+                ?? states.Keys.FirstOrDefault(entity => !_states.ContainsKey(entity))
+                ?? _failedValues.Find(each => Differ(each.Values, ValuesOf(each.Entry))).Entry?.Entity;
 
         // An interceptor may have turned a deletion into an update.
         bool IsSame(object entity, EntityState before) =>
@@ -41,9 +53,9 @@ internal sealed class ChangeSet(DbContext context)
             && (now == before || (before, now) is (EntityState.Deleted, EntityState.Modified));
     }
 
-    /// <summary>Returns an entity of this save that the next save would store, and that was not reloaded.</summary>
-    internal object? FindRepeated() =>
-        StatesOf(context).Keys.FirstOrDefault(entity => _states.ContainsKey(entity) && !_reloaded.Contains(entity));
+    /// <summary>Returns an entity of this save that is among the changed ones, and that was not reloaded.</summary>
+    internal object? FindRepeated(Dictionary<object, EntityState> changed) =>
+        _states.Keys.FirstOrDefault(entity => changed.ContainsKey(entity) && !_reloaded.Contains(entity));
 
     /// <summary>True if the context has stopped tracking all the entities that this save has stored.</summary>
     internal bool IsCleared() =>
@@ -55,11 +67,12 @@ internal sealed class ChangeSet(DbContext context)
             .ChangeTracker.Entries()
             .Where(static each => each.State != EntityState.Unchanged && each.Metadata.Name != OutboxTable.Name);
 
-    private static Dictionary<object, EntityState> StatesOf(DbContext context) =>
+    internal static Dictionary<object, EntityState> StatesOf(DbContext context) =>
         ChangesOf(context)
+            .DistinctBy(static each => each.Entity, ReferenceEqualityComparer.Instance) // owners may share an instance
             .ToDictionary(static each => each.Entity, static each => each.State, ReferenceEqualityComparer.Instance);
 
-    private static List<(IProperty Property, object? Value)> ValuesOf(EntityEntry entry) =>
+    private List<(IProperty Property, object? Value)> ValuesOf(EntityEntry entry) =>
         [
             .. from each in Flatten(entry.Properties, entry.ComplexProperties, entry.ComplexCollections)
             where !IsStamp(each.Metadata)
@@ -82,11 +95,10 @@ internal sealed class ChangeSet(DbContext context)
         ];
 
     /// <summary>An override of <c>SaveChanges</c> sets new times and versions in every attempt.</summary>
-    private static bool IsStamp(IProperty property) =>
+    private bool IsStamp(IProperty property) =>
         (Nullable.GetUnderlyingType(property.ClrType) ?? property.ClrType) is var type
         && (
-            type == typeof(DateTime)
-            || type == typeof(DateTimeOffset)
+            (ignoresTimes && (type == typeof(DateTime) || type == typeof(DateTimeOffset)))
             || (
                 property.IsConcurrencyToken && (type == typeof(Guid) || property.ValueGenerated != ValueGenerated.Never)
             )

@@ -7,10 +7,20 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 /// </summary>
 internal sealed class CollectingInterceptor(OutboxInterceptor outbox) : SaveChangesInterceptor
 {
-    public override InterceptionResult<int> SavingChanges(
-        DbContextEventData eventData,
-        InterceptionResult<int> result
-    ) => SavingChangesAsync(eventData, result).AsTask().GetAwaiter().GetResult();
+    public override InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
+    {
+        // The hook's continuations must not wait for the blocked thread of a user interface.
+        var caller = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
+        {
+            return SavingChangesAsync(eventData, result).AsTask().GetAwaiter().GetResult();
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(caller);
+        }
+    }
 
     public override async ValueTask<InterceptionResult<int>> SavingChangesAsync(
         DbContextEventData eventData,
@@ -24,6 +34,10 @@ internal sealed class CollectingInterceptor(OutboxInterceptor outbox) : SaveChan
         pending.MarkFlow();
         if (outbox.Options.OnSaving is { } hook)
             await hook(context, cancellationToken).ConfigureAwait(false);
+
+        // This check needs the connection each time, which may be busy with a query while a record is added.
+        if (pending.HasUnsaved && outbox.Writer.Relayed is { } relayed && Interceptors.MayRedirect(context))
+            await relayed.CheckAsync(context, cancellationToken).ConfigureAwait(false);
         pending.EndCollection();
         return result;
     }

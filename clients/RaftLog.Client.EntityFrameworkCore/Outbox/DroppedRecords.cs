@@ -8,6 +8,8 @@ internal sealed class DroppedRecords
 {
     private readonly List<(Row Row, List<ChangeSet> Saves, Guid? Transaction)> _records = [];
 
+    private bool _hasRejectedSave;
+
     internal IEnumerable<ChangeSet> Saves => _records.SelectMany(static each => each.Saves);
 
     /// <param name="row">The record.</param>
@@ -19,13 +21,31 @@ internal sealed class DroppedRecords
             _records.Add((row, saves, transaction));
     }
 
+    /// <summary>Repeated work may have another result, so a transaction needs only a record of the same key.</summary>
     internal void OnAdded(Row row)
     {
         if (_records.FindIndex(each => OutboxTable.HaveSameContent(each.Row, row)) is >= 0 and var index)
             _records.RemoveAt(index);
+        else if (
+            _records.FindIndex(each => each.Transaction is not null && OutboxTable.HaveSameKey(each.Row, row))
+            is >= 0
+                and var repeated
+        )
+            _records[repeated] = _records[repeated] with { Transaction = null };
     }
 
-    internal void Clear() => _records.Clear();
+    internal void Clear()
+    {
+        _records.Clear();
+        _hasRejectedSave = false;
+    }
+
+    /// <summary>Gives the records up only if the application has been told about them.</summary>
+    internal void Keep()
+    {
+        if (_hasRejectedSave)
+            Clear();
+    }
 
     /// <summary>Lets the open transaction commit without the records.</summary>
     internal void Discard()
@@ -36,14 +56,20 @@ internal sealed class DroppedRecords
     }
 
     /// <exception cref="InvalidOperationException">The save repeats an entity without its events.</exception>
-    internal void CheckSave()
+    internal void CheckSave(DbContext context)
     {
-        foreach (var (row, saves, _) in _records)
+        if (_records.Count == 0)
+            return;
+        var changed = ChangeSet.StatesOf(context);
+        var saves = _records.SelectMany(static each => each.Saves, static (each, save) => (each.Row, Save: save));
+        foreach (var (row, save) in saves.DistinctBy(static each => each.Save))
         {
-            if (saves.Select(static each => each.FindRepeated()).OfType<object>().FirstOrDefault() is { } entity)
-                throw new InvalidOperationException(
-                    $"A {entity.GetType().Name} would be saved without a record for topic {OutboxTable.TopicOf(row)}, which an earlier save of it had, and which was dropped or rolled back. Call ChangeTracker.Clear(), and repeat all the work with new entities. If it needs no such record, call KeepRecords()."
-                );
+            if (save.FindRepeated(changed) is not { } entity)
+                continue;
+            _hasRejectedSave = true;
+            throw new InvalidOperationException(
+                $"A {entity.GetType().Name} would be saved without a record for topic {OutboxTable.TopicOf(row)}, which an earlier save of it had, and which was dropped or rolled back. Call ChangeTracker.Clear(), and repeat all the work with new entities. If it needs no such record, call KeepRecords() now."
+            );
         }
     }
 

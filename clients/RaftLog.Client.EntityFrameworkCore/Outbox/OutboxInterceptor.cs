@@ -26,11 +26,15 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
 
     public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
     {
-        return RunAsync().GetAwaiter().GetResult();
-
         // An async method keeps the mark of BeginSave from the application's flow.
-        async Task<InterceptionResult<int>> RunAsync() =>
-            await SavingChangesAsync(eventData, result).ConfigureAwait(false);
+        RunAsync().GetAwaiter().GetResult();
+        return result;
+
+        async Task RunAsync()
+        {
+            PendingOf(eventData)?.BeginSave(isAsync: false);
+            await Task.CompletedTask.ConfigureAwait(false);
+        }
     }
 
     public ValueTask<InterceptionResult<int>> SavingChangesAsync(
@@ -39,7 +43,7 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
         CancellationToken cancellationToken = default
     )
     {
-        PendingOf(eventData)?.BeginSave();
+        PendingOf(eventData)?.BeginSave(isAsync: true);
         return new(result);
     }
 
@@ -63,6 +67,14 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
         int result,
         CancellationToken cancellationToken = default
     ) => new(SavedChanges(eventData, result));
+
+    /// <summary>A later interceptor may throw another exception, which suppresses the context's event.</summary>
+    public void SaveChangesFailed(DbContextErrorEventData eventData) => SaveChangesCanceled(eventData);
+
+    public Task SaveChangesFailedAsync(
+        DbContextErrorEventData eventData,
+        CancellationToken cancellationToken = default
+    ) => SaveChangesCanceledAsync(eventData, cancellationToken);
 
     public void SaveChangesCanceled(DbContextEventData eventData) => PendingOf(eventData)?.FailSave();
 
@@ -174,7 +186,7 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
         if (pending.RolledBackToSavepoint() is not [_, ..] saved)
             return;
         var kept = await read(new OutboxTable(context).IdsAmong(saved)).ConfigureAwait(false);
-        saved.FindAll(row => !kept.Contains(OutboxTable.IdOf(row))).ForEach(pending.RolledBack);
+        pending.RolledBack([.. saved.Where(row => !kept.Contains(OutboxTable.IdOf(row)))]);
     }
 
     private PendingRecords? PendingOf(DbContextEventData eventData) =>

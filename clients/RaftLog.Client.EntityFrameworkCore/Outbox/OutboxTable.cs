@@ -115,10 +115,11 @@ internal sealed class OutboxTable(DbContext context)
 
     internal static string TopicOf(Row row) => (string)row[Topic];
 
+    internal static bool HaveSameKey(Row a, Row b) =>
+        TopicOf(a) == TopicOf(b) && ((byte[]?)a[Key]).AsSpan().SequenceEqual((byte[]?)b[Key]);
+
     internal static bool HaveSameContent(Row a, Row b) =>
-        TopicOf(a) == TopicOf(b)
-        && ((byte[]?)a[Key]).AsSpan().SequenceEqual((byte[]?)b[Key])
-        && ((byte[]?)a[Value]).AsSpan().SequenceEqual((byte[]?)b[Value]);
+        HaveSameKey(a, b) && ((byte[]?)a[Value]).AsSpan().SequenceEqual((byte[]?)b[Value]);
 
     /// <summary>
     /// Reads the oldest records that are not held. There is no cursor, so a transaction that commits late is found.

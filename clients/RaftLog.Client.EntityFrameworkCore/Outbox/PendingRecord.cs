@@ -30,9 +30,6 @@ internal sealed class PendingRecord(Row row)
     /// <summary>The transaction of the successful save, if this context can observe its commit.</summary>
     internal object? StoredIn { get; set; }
 
-    /// <summary>The type of an entity whose change was withdrawn, perhaps after an unreported failure.</summary>
-    internal Type? Withdrawn { get; set; }
-
     internal void Confirm(object? transaction) =>
-        (Transaction, Withdrawn, IsAttempted, IsRolledBack, IsStored) = (transaction, null, false, false, false);
+        (Transaction, IsAttempted, IsRolledBack, IsStored) = (transaction, false, false, false);
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.ChangeTracking.Internal;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
@@ -22,7 +23,7 @@ internal sealed class PendingRecords(DbContext context)
 
     private static readonly ConcurrentDictionary<Type, bool> OverridesSave = new();
 
-    /// <summary>An override may collect domain events, or fail, before any interceptor sees the save.</summary>
+    /// <summary>An override may collect domain events and stamp times before any interceptor sees the save.</summary>
     private readonly bool _overridesSave = OverridesSave.GetOrAdd(context.GetType(), static type =>
         type.GetMethods()
             .Any(static each =>
@@ -41,7 +42,12 @@ internal sealed class PendingRecords(DbContext context)
 
     /// <summary>True from the end of a save's hook until the end of that save.</summary>
     private bool _hasCollected;
-    private Guid? _ownTransaction;
+
+    /// <summary>The last transaction whose end this context can observe.</summary>
+    private object? _ownTransaction;
+
+    /// <summary>True while a save uses a transaction that the application has switched off.</summary>
+    private bool _hasForcedTransaction;
     private object? _transactionWithSavepoint;
     private Guid? _transactionWithPartialSave;
 
@@ -81,8 +87,6 @@ internal sealed class PendingRecords(DbContext context)
         };
         _records.Add(record);
         AwaitsCommit = true;
-        if (_overridesSave)
-            WatchEntities();
         if (IsInSave)
             Collect(record);
         if (_hasCollected && _attempt is { IsRetry: true })
@@ -94,8 +98,10 @@ internal sealed class PendingRecords(DbContext context)
 
     /// <inheritdoc cref="MarkFlow"/>
     /// <exception cref="InvalidOperationException">The application may no longer want a record.</exception>
-    internal void BeginSave()
+    internal void BeginSave(bool isAsync)
     {
+        if (CurrentTransaction is TransactionInformation ambient)
+            BeginTransaction(ambient);
         Prune();
         if (_records.Count > 0 && FindDoubt() is { } reason)
             throw InDoubt(reason);
@@ -107,6 +113,9 @@ internal sealed class PendingRecords(DbContext context)
             record.Saves.Add(_attempt!.Changes!); // A save with records has changes.
         }
 
+        // Only an asynchronous flow tells a repeat from a save that an interceptor starts.
+        if (isAsync && _attempt is not null && Interceptors.HasForeign<ISaveChangesInterceptor>(context))
+            _attempt.Changes?.CopyValues();
         _hasCollected = false;
         MarkFlow();
 
@@ -124,14 +133,20 @@ internal sealed class PendingRecords(DbContext context)
             _attempt?.Changes?.Refresh();
         if (_records.Exists(static each => !each.IsAttempted))
             throw InDoubt(AddedSince);
-        _dropped.CheckSave();
+        _dropped.CheckSave(context);
         _hasCollected = true;
+        if (_records.Count > 0 && context.Database.AutoTransactionBehavior == AutoTransactionBehavior.Never)
+            (context.Database.AutoTransactionBehavior, _hasForcedTransaction) = (
+                AutoTransactionBehavior.WhenNeeded,
+                true
+            );
     }
 
     internal void EndSave()
     {
         (_saves, _hasCollected) = (_saves + 1, false);
-        var transaction = CurrentTransaction is Guid id && id != _ownTransaction ? null : CurrentTransaction;
+        RestoreBehavior();
+        var transaction = Equals(CurrentTransaction, _ownTransaction) ? _ownTransaction : null;
         _records.ForEach(each => (each.IsStored, each.StoredIn) = (true, transaction));
         Prune();
     }
@@ -139,20 +154,21 @@ internal sealed class PendingRecords(DbContext context)
     internal void FailSave()
     {
         _hasCollected = false;
+        RestoreBehavior();
         CollectAdded();
         if (_records.Count == 0)
             return;
-        _attempt?.Changes?.OnFailed();
+        _attempt?.Changes?.CopyValues();
         PreventPartialCommit();
     }
 
     /// <param name="id">The id of an explicit transaction, or an ambient one's information.</param>
     internal void BeginTransaction(object id)
     {
-        if (IsWriting)
+        if (IsWriting || id.Equals(_ownTransaction))
             return;
         Prune();
-        _ownTransaction = id as Guid?;
+        _ownTransaction = id;
         if (_attempt?.Transaction is { } earlier && IsCommitted(earlier))
             Committed(earlier);
         _records.ForEach(each => each.PrecedesTransaction |= !id.Equals(each.Transaction));
@@ -219,17 +235,14 @@ internal sealed class PendingRecords(DbContext context)
         return _saved.ConvertAll(static each => each.Row);
     }
 
-    internal void RolledBack(Row row)
-    {
-        var record = _saved.First(each => each.Row == row);
-        Undo(record, precedes: record.PrecedesSavepoint);
-    }
+    internal void RolledBack(HashSet<Row> rows) =>
+        Undo(each => rows.Contains(each.Row), static each => each.PrecedesSavepoint);
 
     internal void Keep()
     {
         Prune();
         _attempt = null;
-        _dropped.Clear();
+        _dropped.Keep();
         _records.ForEach(each => each.Confirm(CurrentTransaction));
     }
 
@@ -272,7 +285,9 @@ internal sealed class PendingRecords(DbContext context)
     private bool IsTracked(PendingRecord record) => EntryOf(record).State == EntityState.Added;
 
     private bool HasRolledBack(object? transaction) =>
-        transaction is not null && !transaction.Equals(CurrentTransaction) && !IsCommitted(transaction);
+        transaction is TransactionInformation ambient
+            ? ambient.Status is TransactionStatus.Aborted or TransactionStatus.InDoubt
+            : transaction is not null && !transaction.Equals(CurrentTransaction);
 
     private bool BelongsTo(PendingRecord record, Guid transaction) =>
         transaction.Equals(record.Transaction)
@@ -293,22 +308,34 @@ internal sealed class PendingRecords(DbContext context)
         record.Saves.Add(_attempt.Changes!); // It is a save.
     }
 
-    /// <summary>Handles a saved record that a rollback has removed.</summary>
-    /// <param name="record">The record.</param>
-    /// <param name="precedes">True if it is older than the undone work, so that repeating the work lacks it.</param>
-    private void Undo(PendingRecord record, bool precedes)
+    /// <summary>Handles the saved records that a rollback has removed.</summary>
+    /// <param name="isRemoved">Selects them.</param>
+    /// <param name="precedes">True for one that is older than the undone work, whose repeat would lack it.</param>
+    private void Undo(Predicate<PendingRecord> isRemoved, Func<PendingRecord, bool> precedes)
     {
-        _saved.Remove(record);
-        if (!precedes || record.Saves.Exists(static each => each.IsCleared()))
+        var removed = _saved.FindAll(isRemoved);
+        _saved.RemoveAll(isRemoved);
+        var cleared = removed
+            .Where(precedes)
+            .SelectMany(static each => each.Saves)
+            .Distinct()
+            .Where(static each => each.IsCleared())
+            .ToHashSet();
+        foreach (var record in removed)
         {
-            _dropped.Add(record.Row, precedes ? record.Saves : SourcesOf(record), transaction: null);
-            return;
-        }
+            if (!precedes(record) || cleared.Overlaps(record.Saves))
+            {
+                var open =
+                    precedes(record) && Equals(CurrentTransaction, record.StoredIn) ? record.StoredIn as Guid? : null;
+                _dropped.Add(record.Row, precedes(record) ? record.Saves : SourcesOf(record), open);
+                continue;
+            }
 
-        new OutboxTable(context).AddAgain(record.Row);
-        (record.Transaction, record.StoredIn) = (CurrentTransaction, null);
-        (record.IsRolledBack, record.IsStored, record.IsAttempted) = (true, false, false);
-        _records.Add(record);
+            new OutboxTable(context).AddAgain(record.Row);
+            record.Confirm(CurrentTransaction);
+            (record.StoredIn, record.IsRolledBack) = (null, true);
+            _records.Add(record);
+        }
     }
 
     /// <summary>EF Core undoes a failed save only with a savepoint, which no ambient transaction has.</summary>
@@ -318,6 +345,12 @@ internal sealed class PendingRecords(DbContext context)
             AmbientTransaction?.Rollback(new InvalidOperationException(PartialSave));
         else if (!(transaction.SupportsSavepoints && context.Database.AutoSavepointsEnabled))
             _transactionWithPartialSave = transaction.TransactionId;
+    }
+
+    private void RestoreBehavior()
+    {
+        if (_hasForcedTransaction)
+            (context.Database.AutoTransactionBehavior, _hasForcedTransaction) = (AutoTransactionBehavior.Never, false);
     }
 
     private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs e) => FailSave();
@@ -334,17 +367,14 @@ internal sealed class PendingRecords(DbContext context)
             || IsWriting
         )
             return;
-        foreach (var changes in _records.SelectMany(static each => each.Saves).Concat(_dropped.Saves).Distinct())
-            changes.OnWithdrawn(e.Entry);
-
-        // Without a failure, applications replace owned entities, and mark added lookup rows as unchanged.
-        if (
-            _overridesSave
-            && !IsInSave
-            && !e.Entry.Metadata.IsOwned()
-            && (e.OldState, e.NewState) != (EntityState.Added, EntityState.Unchanged)
+        foreach (
+            var changes in _records
+                .Concat(_saved)
+                .SelectMany(static each => each.Saves)
+                .Concat(_dropped.Saves)
+                .Distinct()
         )
-            _records.ForEach(each => each.Withdrawn = e.Entry.Metadata.ClrType);
+            changes.OnWithdrawn(e.Entry);
     }
 
     /// <summary>
@@ -362,7 +392,7 @@ internal sealed class PendingRecords(DbContext context)
                 _dropped.Add(
                     record.Row,
                     SourcesOf(record),
-                    CurrentTransaction is Guid id && !record.IsCollected && BelongsTo(record, id) ? id : null
+                    CurrentTransaction is Guid id && BelongsTo(record, id) ? id : null
                 );
             else if (record.StoredIn is not null)
                 _saved.Add(record);
@@ -371,7 +401,7 @@ internal sealed class PendingRecords(DbContext context)
         if (_saved is [var oldest, ..] && !oldest.StoredIn!.Equals(CurrentTransaction)) // It has a transaction.
         {
             _saved.RemoveAll(static each => IsCommitted(each.StoredIn));
-            _saved.FindAll(each => HasRolledBack(each.StoredIn)).ForEach(each => Undo(each, each.PrecedesTransaction));
+            Undo(each => HasRolledBack(each.StoredIn), static each => each.PrecedesTransaction);
         }
 
         if (!_records.Exists(static each => each.IsAttempted))
@@ -389,9 +419,7 @@ internal sealed class PendingRecords(DbContext context)
             return "it was added or saved in a transaction that has rolled back";
         if (HasRolledBack(_attempt?.Transaction) && (CurrentTransaction is null || _attempt is { IsSave: false }))
             return "a transaction has rolled back since it was added";
-        if (_records.Find(static each => each.Withdrawn is not null)?.Withdrawn is { } type)
-            return $"it was not saved, and the change of a {type.Name} was withdrawn";
-        if (_attempt?.Changes is not { } changes)
+        if (IsInSave || _attempt?.Changes is not { } changes)
             return null;
         if (_records.Exists(static each => !each.IsAttempted))
             return AddedSince;
@@ -402,14 +430,9 @@ internal sealed class PendingRecords(DbContext context)
 
     private Attempt NewSave()
     {
-        WatchEntities();
-        return new(CurrentTransaction, new(context));
-    }
-
-    private void WatchEntities()
-    {
         context.ChangeTracker.StateChanged -= OnStateChanged;
         context.ChangeTracker.StateChanged += OnStateChanged;
+        return new(CurrentTransaction, new(context, ignoresTimes: _overridesSave));
     }
 
     /// <param name="Transaction">The transaction in which it ran; null for none.</param>

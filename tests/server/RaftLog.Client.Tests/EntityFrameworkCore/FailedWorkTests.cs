@@ -155,6 +155,34 @@ public class FailedWorkTests
         });
 
     [Fact]
+    public Task Keeping_records_does_not_give_up_an_event_that_no_exception_has_named() => RunAsync([], async shop =>
+        {
+            var account = shop.Add(new Account { Id = 2 }).Entity;
+            _faults.Events.Enqueue(1);
+            await using (await shop.Database.BeginTransactionAsync(Ct))
+                await shop.SaveChangesAsync(Ct);
+
+            shop.KeepRecords();
+            shop.Add(account);
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
+        });
+
+    [Fact]
+    public Task A_save_with_a_record_is_atomic_without_automatic_transactions() => RunAsync([], async shop =>
+        {
+            shop.Database.AutoTransactionBehavior = AutoTransactionBehavior.Never;
+            shop.Add(new Effect { Text = "first" });
+            await Faults.AddRecordAsync(shop, 1);
+            _faults.Next = Fault.Statement;
+
+            await Assert.ThrowsAsync<DbUpdateException>(() => shop.SaveChangesAsync(Ct));
+
+            Assert.Empty(await shop.Effects.ToListAsync(Ct));
+            Assert.Equal(AutoTransactionBehavior.Never, shop.Database.AutoTransactionBehavior);
+        });
+
+    [Fact]
     public Task An_entity_that_raises_its_event_again_is_saved_after_a_rollback() => RunAsync(["k:1"], async shop =>
         {
             var account = new Account { Id = 2 };

@@ -11,18 +11,6 @@ public class OverriddenSaveTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public Task The_record_of_an_entity_that_fails_validation_is_not_saved_with_the_next() =>
-        RunAsync(async shop =>
-        {
-            var invalid = shop.Add(new Account { Id = 1 });
-            await Faults.AddRecordAsync(shop, 1);
-            shop.BeforeSave = static () => throw new FormatException();
-            await Assert.ThrowsAsync<FormatException>(() => shop.SaveChangesAsync(Ct));
-
-            (invalid.State, shop.BeforeSave) = (EntityState.Detached, null);
-        });
-
-    [Fact]
     public Task An_entity_is_not_saved_without_its_discarded_event() =>
         RunAsync(async shop =>
         {
