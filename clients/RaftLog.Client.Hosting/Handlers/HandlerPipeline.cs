@@ -56,6 +56,20 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
         }
     }
 
+    /// <summary>Runs the attempt for one record. Only middleware needs it in a list.</summary>
+    internal ValueTask<IReadOnlyList<OutputRecord>> RunAsync<TInput, TKey, TValue>(
+        HandlerCall<TInput> call,
+        TInput input,
+        in ConsumedRecord<TKey, TValue> record,
+        in ConsumedRecord<byte[], byte[]> rawRecord,
+        int attempt,
+        IProgressStore? progress,
+        CancellationToken ct
+    ) =>
+        middleware.Length == 0
+            ? RunAsync<TInput, TKey, TValue>(call, input, [], [], attempt, progress, ct)
+            : RunAsync<TInput, TKey, TValue>(call, input, [record], [rawRecord], attempt, progress, ct);
+
     /// <returns>
     /// The output of the last handler call; empty if that call failed or the middleware never called the handler.
     /// </returns>

@@ -33,8 +33,10 @@ internal sealed class RecordProcessor<TKey, TValue>(
     ) =>
         TryAsync(
             record,
-            () => DeserializeAsync(record, ct),
-            (typed, token) => telemetry.ProcessAsync(handler, typed, token),
+            record,
+            static (self, raw, token) => self.DeserializeAsync(raw, token),
+            handler,
+            static (spans, call, typed, token) => spans.ProcessAsync(call, typed, token),
             ct
         );
 
@@ -45,8 +47,10 @@ internal sealed class RecordProcessor<TKey, TValue>(
     ) =>
         TryAsync(
             batch[0],
-            () => DeserializeAsync(batch, ct),
-            (typed, token) => telemetry.ProcessBatchAsync(handler, typed, token),
+            batch,
+            static (self, raw, token) => self.DeserializeAsync(raw, token),
+            handler,
+            static (spans, call, typed, token) => spans.ProcessBatchAsync(call, typed, token),
             ct
         );
 
@@ -58,19 +62,24 @@ internal sealed class RecordProcessor<TKey, TValue>(
     ) =>
         TryAsync(
             record,
-            () => DeserializeAsync(record, ct),
-            (typed, _) =>
+            record,
+            static (self, raw, token) => self.DeserializeAsync(raw, token),
+            onRead,
+            static (_, call, typed, _) =>
             {
-                onRead(typed);
+                call(typed);
                 return ValueTask.CompletedTask;
             },
             ct
         );
 
-    private async ValueTask<Failure?> TryAsync<TInput>(
+    /// <summary>The delegates get their state as arguments, so that a record allocates no closure.</summary>
+    private async ValueTask<Failure?> TryAsync<TRaw, TInput, THandler>(
         RawRecord first,
-        Func<ValueTask<TInput>> deserialize,
-        Func<TInput, CancellationToken, ValueTask> handle,
+        TRaw raw,
+        Func<RecordProcessor<TKey, TValue>, TRaw, CancellationToken, ValueTask<TInput>> deserialize,
+        THandler handler,
+        Func<ConsumerTelemetry, THandler, TInput, CancellationToken, ValueTask> handle,
         CancellationToken ct
     )
     {
@@ -78,10 +87,10 @@ internal sealed class RecordProcessor<TKey, TValue>(
         monitor?.BeginProcessing(partition, first.Offset);
         try
         {
-            var input = await deserialize().ConfigureAwait(false);
+            var input = await deserialize(this, raw, ct).ConfigureAwait(false);
             isDeserialized = true;
             using var attempt = new HandlerAttempt(ct);
-            await handle(input, attempt.Token).ConfigureAwait(false);
+            await handle(telemetry, handler, input, attempt.Token).ConfigureAwait(false);
             monitor?.CountAttempt(partition, first.Offset, failure: null);
             return null;
         }
