@@ -9,4 +9,11 @@ namespace RaftLog.Raft;
 public sealed class InvalidHardStateException(Term recorded, Term inLog)
     : Exception(
         $"The hard state has term {recorded}, but the log ends in term {inLog}: the persisted term and vote were lost."
-    );
+    )
+{
+    /// <summary>The term of the hard state.</summary>
+    public Term Recorded { get; } = recorded;
+
+    /// <summary>The term of the log's last entry.</summary>
+    public Term InLog { get; } = inLog;
+}

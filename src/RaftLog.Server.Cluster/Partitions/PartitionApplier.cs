@@ -449,9 +449,18 @@ internal sealed class PartitionApplier
                     reason
                 )
             );
-            PartitionApplierLog.PartitionNotOpened(_logger, topic.Name, partition.Index, backoff.TotalSeconds, e);
+            if (!AwaitsElection(e, partition))
+                PartitionApplierLog.PartitionNotOpened(_logger, topic.Name, partition.Index, backoff.TotalSeconds, e);
         }
     }
+
+    /// <summary>
+    /// True if a crash has interrupted an unclean election that this image lacks. A later image completes it.
+    /// </summary>
+    private static bool AwaitsElection(Exception failure, PartitionImage partition) =>
+        failure is InvalidHardStateException terms
+        && terms.InLog.IsInOtherHistoryThan(terms.Recorded)
+        && !(partition.Survivor?.Epoch >= terms.InLog);
 
     /// <summary>
     /// Retries unopened partitions that are due, and drops those that were reassigned or superseded by an unclean
