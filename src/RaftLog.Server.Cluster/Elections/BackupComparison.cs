@@ -50,6 +50,8 @@ internal sealed class BackupComparison(RemoteStorage storage, MetadataImage imag
                 return null;
             var restore = topic.Name switch
             {
+                TopicNames.ConsumerOffsets when image.Mirrors.Values.Any(static each => !each.IsStopped) =>
+                    $"Elect with --force, and the mirror copies its groups' offsets again. To save those of other groups, first restore backup {folder} into a scratch cluster.",
                 TopicNames.ConsumerOffsets =>
                     $"Groups would repeat records, or follow auto.offset.reset if all their commits are lost. To accept that, add --force. To save the groups' offsets, restore backup {folder} into a scratch cluster. Then stop the groups, elect with --force, and set their offsets with 'raftlog group seek'. Where an election may have lost records, seek no further than its first lost offset.",
                 _ when topic.IsInternal =>
