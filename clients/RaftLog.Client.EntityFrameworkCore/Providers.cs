@@ -24,6 +24,7 @@ internal static class Providers
     internal static bool IsTransient(this DbContext context, DbException error) =>
         error is { IsTransient: true } or { SqlState: "57014" or "70100" }
         || IsConflict(error)
+        || error.Data["Server Error Code"] is 1205
         || SqlServerNumberOf(error) == "-2"
         || WouldRetry(context.Database.CreateExecutionStrategy(), error);
 

@@ -10,7 +10,7 @@ internal sealed class DroppedRecords
 
     private bool _hasRejectedSave;
 
-    internal IEnumerable<ChangeSet> Saves => _records.SelectMany(static each => each.Saves);
+    internal bool IsEmpty => _records.Count == 0;
 
     /// <param name="row">The record.</param>
     /// <param name="saves">The saves whose entities may have raised it as an event.</param>

@@ -37,6 +37,9 @@ internal sealed class PendingRecords(DbContext context)
     /// <summary>The saved records of the open transaction, whose rows are no longer tracked.</summary>
     private readonly List<PendingRecord> _saved = [];
     private readonly DroppedRecords _dropped = new();
+
+    /// <summary>The saves since the last time that no record was uncommitted or dropped.</summary>
+    private readonly List<ChangeSet> _watched = [];
     private Attempt? _attempt;
     private int _saves;
 
@@ -272,6 +275,7 @@ internal sealed class PendingRecords(DbContext context)
         ];
         _records.Clear();
         _saved.Clear();
+        _watched.Clear();
         _dropped.Clear();
         (_attempt, _hasCollected) = (null, false);
         return rows;
@@ -367,14 +371,7 @@ internal sealed class PendingRecords(DbContext context)
             || IsWriting
         )
             return;
-        foreach (
-            var changes in _records
-                .Concat(_saved)
-                .SelectMany(static each => each.Saves)
-                .Concat(_dropped.Saves)
-                .Distinct()
-        )
-            changes.OnWithdrawn(e.Entry);
+        _watched.ForEach(each => each.OnWithdrawn(e.Entry));
     }
 
     /// <summary>
@@ -406,6 +403,8 @@ internal sealed class PendingRecords(DbContext context)
 
         if (!_records.Exists(static each => each.IsAttempted))
             _attempt = null;
+        if (_records.Count == 0 && _saved.Count == 0 && _dropped.IsEmpty)
+            _watched.Clear();
     }
 
     private InvalidOperationException InDoubt(string reason) =>
@@ -432,7 +431,8 @@ internal sealed class PendingRecords(DbContext context)
     {
         context.ChangeTracker.StateChanged -= OnStateChanged;
         context.ChangeTracker.StateChanged += OnStateChanged;
-        return new(CurrentTransaction, new(context, ignoresTimes: _overridesSave));
+        _watched.Add(new(context, ignoresTimes: _overridesSave));
+        return new(CurrentTransaction, _watched[^1]);
     }
 
     /// <param name="Transaction">The transaction in which it ran; null for none.</param>
