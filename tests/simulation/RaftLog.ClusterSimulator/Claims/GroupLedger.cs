@@ -9,12 +9,19 @@ internal sealed class GroupLedger(World world, Losses losses)
 {
     private readonly Dictionary<(string Group, TopicPartition Partition), List<Commit>> _commits = [];
     private readonly HashSet<(string Group, string Value)> _delivered = [];
+    private readonly HashSet<(string Group, string Value)> _deliveredSinceRecovery = [];
     private readonly HashSet<(string Group, string Value)> _lostOutputs = [];
     private readonly List<Fetch> _fetches = [];
     private readonly List<KeptPosition> _kept = [];
 
-    internal void Delivered(string group, List<Record> records) =>
-        records.ForEach(record => _delivered.Add((group, record.Value)));
+    internal void Delivered(string group, List<Record> records)
+    {
+        _delivered.UnionWith(records.Select(record => (group, record.Value)));
+        _deliveredSinceRecovery.UnionWith(records.Select(record => (group, record.Value)));
+    }
+
+    /// <summary>Notes that the cluster has gone back, and has lost the outputs of later deliveries.</summary>
+    internal void Recovered() => _deliveredSinceRecovery.Clear();
 
     /// <summary>Returns the records that the group has not received yet.</summary>
     internal IEnumerable<Record> Undelivered(string group, IEnumerable<Record> records) =>
@@ -35,7 +42,7 @@ internal sealed class GroupLedger(World world, Losses losses)
 
     internal bool MayLackOutput(string group, Record input) =>
         _lostOutputs.Contains((group, input.Value))
-        || (!_delivered.Contains((group, input.Value)) && WasSkipped(group, input));
+        || (!_deliveredSinceRecovery.Contains((group, input.Value)) && WasSkipped(group, input));
 
     internal Commit Committing(string group, TopicPartition partition, long offset)
     {

@@ -50,5 +50,6 @@ internal sealed class Deployment
             )
         )
             Ledger.Records.Recovered(partition, copiedAt, endOf?.Invoke(partition));
+        Ledger.Groups.Recovered();
     }
 }
