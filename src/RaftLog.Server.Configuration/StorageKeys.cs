@@ -43,7 +43,7 @@ internal static class StorageKeys
                     new Duration(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(200)),
                     o => o.FairSyncDelay,
                     (o, v) => o.FairSyncDelay = v,
-                    "The work that busy partitions may queue at the disk with fairSyncs, and so about the delay that they add to other writes. A shorter time lowers the peak throughput."
+                    "The work that busy partitions may queue at the disk with fairSyncs. A shorter time lowers the latency of other writes, and can lower the peak throughput."
                 ),
                 Flag(
                     "directIo",
