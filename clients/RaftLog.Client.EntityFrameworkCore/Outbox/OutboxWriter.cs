@@ -19,52 +19,43 @@ internal sealed class OutboxWriter(OutputSerializer serializer, Database databas
         CancellationToken ct
     )
     {
-        var adding = AddAfterAsync(pending.LastAdd, context, pending, topic, key, value, options, ct);
+        var adding = AddAfterAsync(pending.LastAdd);
         pending.LastAdd = adding;
         return adding;
-    }
 
-    private async Task<Guid> AddAfterAsync<TKey, TValue>(
-        Task earlier,
-        DbContext context,
-        PendingRecords pending,
-        string topic,
-        TKey key,
-        TValue value,
-        RecordOptions options,
-        CancellationToken ct
-    )
-    {
-        await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        async Task<Guid> AddAfterAsync(Task earlier)
+        {
+            await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        // A record that can never be sent should fail its transaction, and not wait in the table.
-        ArgumentNullException.ThrowIfNull(topic);
-        if (
-            topic is "." or ".."
-            || topic.Length is 0 or > OutboxTable.TopicLengthMax
-            || !topic.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-')
-        )
-            throw new ArgumentException(
-                $"'{topic}' is no topic name, which has 1 to {OutboxTable.TopicLengthMax} letters, digits, dots, underscores and hyphens.",
-                nameof(topic)
-            );
-        ArgumentOutOfRangeException.ThrowIfNegative(options.Partition ?? 0, nameof(options));
-        var record = await serializer.SerializeAsync(topic, key, value, options, ct).ConfigureAwait(false);
-        var partitioner = record.Options.Partitioner?.Kind
-            ?? (
-                options.Partition is not null
-                    ? default(PartitionerKind)
-                    : throw new ArgumentException(
-                        "The outbox cannot store the producer's CustomPartitioner. Set RecordOptions.Partition instead.",
-                        nameof(options)
-                    )
-            );
-        if (Relayed is not null && !Interceptors.MayRedirect(context))
-            await Relayed.CheckAsync(context, ct).ConfigureAwait(false);
-        var now = time.GetUtcNow();
-        var id = pending.Ids.Next(now, record);
-        UnsavedRecordsMonitor.Watch(context, pending, database);
-        pending.Add(new OutboxTable(context).Add(id, record, partitioner, now.ToUnixTimeMilliseconds()));
-        return id;
+            // A record that can never be sent should fail its transaction, and not wait in the table.
+            ArgumentNullException.ThrowIfNull(topic);
+            if (
+                topic is "." or ".."
+                || topic.Length is 0 or > OutboxTable.TopicLengthMax
+                || !topic.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-')
+            )
+                throw new ArgumentException(
+                    $"'{topic}' is no topic name, which has 1 to {OutboxTable.TopicLengthMax} letters, digits, dots, underscores and hyphens.",
+                    nameof(topic)
+                );
+            ArgumentOutOfRangeException.ThrowIfNegative(options.Partition ?? 0, nameof(options));
+            var record = await serializer.SerializeAsync(topic, key, value, options, ct).ConfigureAwait(false);
+            var partitioner = record.Options.Partitioner?.Kind
+                ?? (
+                    options.Partition is not null
+                        ? default(PartitionerKind)
+                        : throw new ArgumentException(
+                            "The outbox cannot store the producer's CustomPartitioner. Set RecordOptions.Partition instead.",
+                            nameof(options)
+                        )
+                );
+            if (Relayed is not null && !Interceptors.MayRedirect(context))
+                await Relayed.CheckAsync(context, ct).ConfigureAwait(false);
+            var now = time.GetUtcNow();
+            var id = pending.Ids.Next(now, record);
+            UnsavedRecordsMonitor.Watch(context, pending, database);
+            pending.Add(new OutboxTable(context).Add(id, record, partitioner, now.ToUnixTimeMilliseconds()));
+            return id;
+        }
     }
 }
