@@ -34,8 +34,6 @@ public abstract class Group(string id)
     /// <summary>True while the group has members and is not stable.</summary>
     internal abstract bool IsRebalancing { get; }
 
-    internal virtual IEnumerable<RejoiningMember> RejoiningMembers => [];
-
     /// <summary>Validates an offset commit. The topics' ids must already be resolved.</summary>
     internal abstract ErrorCode CheckOffsetCommit(
         in OffsetCommitter committer,

@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using RaftLog.Coordination.ConsumerGroups.Consumer;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
@@ -11,10 +12,12 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// Rejects a position from before a branch (ADR 0044). Invariant: a fenced offset advances only if the client knows the
 /// new branch, and the partition has reached the position.
 /// </summary>
-/// <remarks>The fence is stored with the offset. The clients that have passed it are known for one term.</remarks>
+/// <remarks>
+/// The fence is stored with the offset, and a rejoin with the member. Other clients are known for one term.
+/// </remarks>
 internal sealed class OffsetFence(GroupContext context)
 {
-    private const int ReadersMax = 1000;
+    private const int ClientsMax = 1000;
 
     private readonly Dictionary<string, FencedGroup> _groups = new(StringComparer.Ordinal);
 
@@ -26,11 +29,7 @@ internal sealed class OffsetFence(GroupContext context)
     {
         var isFenced = stored.IsFenced || HadMembers(groupId) || moved.Position < stored.Position;
         if (isFenced || _groups.ContainsKey(groupId))
-        {
-            var removed = _groups.GetValueOrDefault(groupId)?.RemovedMembers ?? [];
-            removed.UnionWith(context.Find<Group>(groupId)?.RejoiningMembers ?? []);
-            _groups[groupId] = new() { MovedAtMs = moved.CommittedAtMs, RemovedMembers = removed };
-        }
+            _groups[groupId] = new() { IsMovedInThisTerm = true };
 
         return moved with
         {
@@ -47,20 +46,46 @@ internal sealed class OffsetFence(GroupContext context)
     /// <summary>
     /// Notes that a client has fetched the group's offsets, or described the group as admin tools do.
     /// </summary>
-    internal void RecordRead(in GroupCaller caller, string groupId, bool isConsumer = false, string? memberId = null)
+    internal void RecordRead(in GroupCaller caller, string groupId, bool isConsumer = false)
     {
-        if (_groups.GetValueOrDefault(groupId) is not { Readers: var readers } group)
+        if (_groups.GetValueOrDefault(groupId) is not { Readers: var readers })
             return;
-        if (readers.Count >= ReadersMax)
+        if (readers.Count >= ClientsMax)
             readers.Clear();
         readers.Add((caller.ClientHost, caller.ClientId));
-        if (!isConsumer)
+        if (isConsumer)
+            readers.Add((caller.ClientHost, null));
+    }
+
+    /// <summary>Notes that a member of the consumer protocol was rejected, so that its next join is a rejoin.</summary>
+    internal void RecordRejection(string groupId, string memberId)
+    {
+        if (_groups.GetValueOrDefault(groupId) is not { RejectedMembers: var rejected })
             return;
-        readers.Add((caller.ClientHost, null));
+        if (rejected.Count >= ClientsMax)
+            rejected.Clear();
+        rejected.Add(memberId);
+    }
+
+    internal bool IsRejoining(string groupId, string memberId) =>
+        _groups.GetValueOrDefault(groupId)?.RejectedMembers.Contains(memberId) == true;
+
+    /// <summary>Stores that a rejoined member has fetched its offsets, so that its old batch has ended.</summary>
+    internal void DecideBatchEnded(in GroupCaller caller, string groupId, string? memberId)
+    {
+        if (context.Find<ConsumerGroup>(groupId) is not { } group)
+            return;
         var client = (caller.ClientHost, caller.ClientId);
-        group.RemovedMembers.RemoveWhere(each =>
-            string.IsNullOrEmpty(memberId) ? (each.ClientHost, each.ClientId) == client : each.Id == memberId
-        );
+        var member = string.IsNullOrEmpty(memberId)
+            ? group.Members.FirstOrDefault(each =>
+                each.Metadata.RejoinedAtMs is not null && (each.Metadata.ClientHost, each.Metadata.ClientId) == client
+            )
+            : group.Find(memberId);
+        if (member is not { Metadata.RejoinedAtMs: not null })
+            return;
+        var record = new ConsumerMemberRecord(groupId, member.Id, member.Metadata with { RejoinedAtMs = null });
+        context.Decision.Append(record);
+        group.Replay(record);
     }
 
     /// <summary>Returns the partitions whose fenced offsets a commit would advance.</summary>
@@ -101,7 +126,7 @@ internal sealed class OffsetFence(GroupContext context)
                 return (ErrorCode.CoordinatorLoadInProgress, true);
 
             // UNKNOWN_MEMBER_ID makes a producer abort its transaction, but would make a member rejoin at every commit.
-            return position <= end && !MayHoldOldBatch(group, key, commit, memberId, nowMs)
+            return position <= end && !MayHoldOldBatch(key, commit, memberId, nowMs)
                 ? (ErrorCode.None, false)
                 : Reject(caller, key, isTransactional ? ErrorCode.UnknownMemberId : ErrorCode.OffsetOutOfRange);
         }
@@ -118,14 +143,10 @@ internal sealed class OffsetFence(GroupContext context)
     /// Java's client of the consumer protocol rejoins with its old id during a batch, and fetches its offsets only in
     /// the next poll. An application that seeks never fetches them, so the poll's time limit ends the wait.
     /// </summary>
-    private bool MayHoldOldBatch(
-        FencedGroup group,
-        OffsetKey key,
-        OffsetCommitRequest.Partition commit,
-        string? memberId,
-        long nowMs
-    ) =>
-        group.RemovedMembers.Any(each => each.Id == memberId && nowMs - group.MovedAtMs < each.RebalanceTimeoutMs)
+    private bool MayHoldOldBatch(OffsetKey key, OffsetCommitRequest.Partition commit, string? memberId, long nowMs) =>
+        memberId is not null
+        && context.Find<ConsumerGroup>(key.GroupId)?.Find(memberId) is { Metadata: var member }
+        && nowMs - member.RejoinedAtMs < member.RebalanceTimeoutMs
         && !(commit.CommittedLeaderEpoch >= ElectedEpochOf(key));
 
     /// <summary>True if a client that commits without a generation has seen the group since the branch.</summary>
@@ -140,7 +161,7 @@ internal sealed class OffsetFence(GroupContext context)
         bool isTransactional
     ) =>
         group.Readers.Contains((caller.ClientHost, isTransactional ? null : caller.ClientId))
-        || (group.MovedAtMs is null && !HadMembers(key.GroupId))
+        || (!group.IsMovedInThisTerm && !HadMembers(key.GroupId))
         || leaderEpoch >= ElectedEpochOf(key)
         || context.Find<Group>(key.GroupId) is { MembersCount: > 0, IsRebalancing: false };
 
@@ -167,11 +188,10 @@ internal sealed class OffsetFence(GroupContext context)
     /// <summary>The state of a group's fence since its offsets were last moved.</summary>
     private sealed class FencedGroup
     {
-        /// <summary>Null if the offsets were moved in an earlier term, whose readers are unknown.</summary>
-        internal long? MovedAtMs { get; init; }
+        /// <summary>False if the offsets were moved in an earlier term, whose readers are unknown.</summary>
+        internal bool IsMovedInThisTerm { get; init; }
 
-        /// <summary>The members of the consumer protocol that a move has removed, until they fetch offsets.</summary>
-        internal HashSet<RejoiningMember> RemovedMembers { get; init; } = [];
+        internal HashSet<string> RejectedMembers { get; } = [];
 
         /// <summary>A null client id stands for a consumer's transactional producer.</summary>
         internal HashSet<(string Host, string? ClientId)> Readers { get; } = [];

@@ -78,12 +78,6 @@ internal sealed class ConsumerGroup(string id) : Group(id)
 
     internal override bool IsRebalancing => State is ConsumerGroupState.Assigning or ConsumerGroupState.Reconciling;
 
-    internal override IEnumerable<RejoiningMember> RejoiningMembers =>
-        from member in _members.Values
-        where !member.IsClassic
-        let client = member.Metadata
-        select new RejoiningMember(member.Id, client.ClientHost, client.ClientId, client.RebalanceTimeoutMs);
-
     /// <summary>True if the group is not empty and all members use the classic protocol.</summary>
     internal bool IsAllClassic => _members.Count > 0 && _members.Values.All(static member => member.IsClassic);
 

@@ -35,8 +35,11 @@ internal sealed class HeartbeatRules(
                 request.MemberEpoch < JoinEpoch
                     ? Leave(caller, request, now)
                     : JoinOrHeartbeat(caller, request, lookup, now);
-        if (rejection is not null)
-            context.Decision.Respond(caller.Handle, Respond(rejection));
+        if (rejection is null)
+            return;
+        if (request.MemberEpoch > JoinEpoch)
+            context.Fence.RecordRejection(request.GroupId, request.MemberId);
+        context.Decision.Respond(caller.Handle, Respond(rejection));
     }
 
     internal static ConsumerGroupHeartbeatResponse Respond(GroupRequestError rejection) =>
@@ -92,6 +95,8 @@ internal sealed class HeartbeatRules(
 
         // A join is complete: its null fields mean "none", and only in later heartbeats "unchanged".
         var metadata = MetadataOf(isJoining ? null : known?.Metadata, caller, request);
+        if (isJoining && context.Fence.IsRejoining(request.GroupId, request.MemberId))
+            metadata = metadata with { RejoinedAtMs = now.UnixMs };
         if (lookup is null && metadata.Pattern is { } pattern && !progress.IsMatched(group, pattern))
         {
             context.Decision.SkipCommitWait();

@@ -24,6 +24,7 @@ internal static class ConsumerGroupRecordCodec
             SubscribedTopicRegex = stored.Pattern,
             RebalanceTimeoutMs = stored.RebalanceTimeoutMs,
             ServerAssignor = stored.ServerAssignor,
+            RejoinedAtMs = stored.RejoinedAtMs ?? 0,
             ClassicMemberMetadata = stored.Classic is not { } classic
                 ? null
                 : new ConsumerGroupMemberMetadataValue.ClassicMemberMetadataRow
@@ -55,6 +56,7 @@ internal static class ConsumerGroupRecordCodec
             Pattern = string.IsNullOrEmpty(value.SubscribedTopicRegex) ? null : value.SubscribedTopicRegex,
             RebalanceTimeoutMs = value.RebalanceTimeoutMs,
             ServerAssignor = value.ServerAssignor,
+            RejoinedAtMs = value.RejoinedAtMs == 0 ? null : value.RejoinedAtMs,
             Classic = value.ClassicMemberMetadata is not { } classic
                 ? null
                 : new ClassicMembership(

@@ -100,6 +100,11 @@ public sealed record ConsumerMemberMetadata
     /// <summary>A classic member's JoinGroup parameters; null for a consumer-protocol member.</summary>
     public ClassicMembership? Classic { get; init; }
 
+    /// <summary>
+    /// The time at which the member rejoined a group with fenced offsets, in Unix ms; null once it has fetched them.
+    /// </summary>
+    internal long? RejoinedAtMs { get; init; }
+
     /// <summary>True if both members have the same subscription.</summary>
     internal bool HasSubscriptionOf(ConsumerMemberMetadata other) =>
         Pattern == other.Pattern && Topics.AsSpan().SequenceEqual(other.Topics.AsSpan());
@@ -117,6 +122,7 @@ public sealed record ConsumerMemberMetadata
                 other.RebalanceTimeoutMs,
                 other.ServerAssignor
             )
+        && RejoinedAtMs == other.RejoinedAtMs
         && Equals(Classic, other.Classic);
 
     /// <inheritdoc/>

@@ -41,6 +41,10 @@ public sealed partial class ConsumerGroupMemberMetadataValue
     [Field("0+", Nullable = "0+", Tag = 0)]
     public partial ClassicMemberMetadataRow? ClassicMemberMetadata { get; set; }
 
+    /// <summary>RaftLog's extension: the time of a rejoin after which the member has not fetched its offsets.</summary>
+    [Field("0+", Tag = FieldAttribute.FirstExtensionTag, Ignorable = true)]
+    public partial long RejoinedAtMs { get; set; }
+
     public sealed partial class ClassicMemberMetadataRow
     {
         public partial int SessionTimeoutMs { get; set; }

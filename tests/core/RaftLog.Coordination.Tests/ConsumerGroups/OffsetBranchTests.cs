@@ -61,10 +61,15 @@ public sealed class OffsetBranchTests
         _bench.JoinConsumer("a");
         _bench.Commit(20, "a", generation: 1, version: 9);
         Learn(Elected);
+        _bench.Failover();
+        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Beat("a", 1).ErrorCode);
         var epoch = _bench.JoinConsumer("a").MemberEpoch;
         Assert.Equal(ErrorCode.None, _bench.Commit(10, "a", epoch, version: 9));
         Assert.Equal(expected, _bench.Commit(20, "a", epoch, version: 9, producerId: producerId));
+        _bench.Failover();
+        Assert.Equal(expected, _bench.Commit(20, "a", epoch, version: 9, producerId: producerId));
         _bench.FetchOne();
+        _bench.Failover();
 
         _bench.HighWatermark = null;
         Assert.Equal(ErrorCode.CoordinatorLoadInProgress, _bench.Commit(12, "a", epoch, version: 9));
