@@ -10,6 +10,7 @@ namespace RaftLog.Server.Mirroring;
 internal static class Problems
 {
     internal const string OtherClusterCode = "otherCluster";
+    internal const string DivergedCode = "diverged";
     internal const string SchemaConflictCode = "schemaConflict";
     internal const string SchemaArchivedCode = "schemaArchived";
 
@@ -135,6 +136,13 @@ internal static class Problems
             "topicsHidden",
             "The mirror's user lacks Describe on these topic names, so the source does not list such topics. If any exist, they are not copied.",
             "Let that user read them at the source, or leave them out with 'raftlog mirror start --exclude' or '--topics'."
+        );
+
+    internal static MirrorProblem OffsetsOnlyHere { get; } =
+        Warning(
+            "offsetsOnlyHere",
+            "The source lacks copied offsets of the group, and may have lost them in an election. They are kept here.",
+            "If they are lost, read them here with 'raftlog group lag', and set them at the source with 'raftlog group seek'. If they were deleted at the source, run 'raftlog group delete' here."
         );
 
     internal static MirrorProblem ShareGroupOnlyHere { get; } =
@@ -332,7 +340,7 @@ internal static class Problems
             $"Correct bootstrapServers in {MirrorSourceKeys.Name}, or promote the mirrored topics with --force."
         );
 
-    internal static MirrorProblem Diverged(string reason) => Error("diverged", reason, CopyAgain);
+    internal static MirrorProblem Diverged(string reason) => Error(DivergedCode, reason, CopyAgain);
 
     internal static MirrorProblem SourceBehind(string detail) =>
         Transient(

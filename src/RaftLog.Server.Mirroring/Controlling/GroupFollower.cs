@@ -4,54 +4,12 @@ using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Mirroring.Calls;
 using RaftLog.Server.Mirroring.Sources;
+using Offsets = System.Collections.Generic.Dictionary<
+    RaftLog.Primitives.TopicPartition,
+    (long Offset, string Metadata)
+>;
 
 namespace RaftLog.Server.Mirroring.Controlling;
-
-/// <summary>A group at the source.</summary>
-/// <param name="Id">The group id.</param>
-/// <param name="IsEmpty">True if the group has no members.</param>
-/// <param name="Offsets">Its committed offsets in the surveyed topics.</param>
-internal sealed record SourceGroup(
-    string Id,
-    bool IsEmpty,
-    Dictionary<TopicPartition, (long Offset, string Metadata)> Offsets
-)
-{
-    /// <summary>True for a share group, whose offsets are those of its first unfinished records.</summary>
-    internal bool IsShareGroup { get; init; }
-}
-
-/// <summary>The source's groups that a mirror selects.</summary>
-/// <param name="Listed">The ids of all such groups.</param>
-/// <param name="Groups">The groups that have offsets in the surveyed topics, by id.</param>
-/// <param name="Problems">The problems of the groups whose offsets cannot be read.</param>
-/// <param name="Removed">The copied offsets that the source no longer has.</param>
-internal sealed record GroupSurvey(
-    List<string> Listed,
-    List<SourceGroup> Groups,
-    List<MirrorProblem> Problems,
-    List<(string GroupId, TopicPartition Partition)> Removed
-)
-{
-    /// <summary>The warnings that no action ends, so that only a start and a promotion report them.</summary>
-    internal IEnumerable<MirrorProblem> Notices =>
-        Groups
-            .Where(static each => each.IsShareGroup)
-            .Select(static each => Mirroring.Problems.ShareGroups.For(each.Id));
-
-    /// <summary>Leaves out the offsets in these topics, and keeps all groups.</summary>
-    internal GroupSurvey Without(IReadOnlySet<string> topics) =>
-        this with
-        {
-            Groups = Groups.ConvertAll(group =>
-                group with
-                {
-                    Offsets = group.Offsets.Where(each => !topics.Contains(each.Key.Topic)).ToDictionary(),
-                }
-            ),
-            Removed = Removed.FindAll(each => !topics.Contains(each.Partition.Topic)),
-        };
-}
 
 /// <summary>Copies the offsets of the source's consumer groups, and the start offsets of its share groups.</summary>
 internal sealed class GroupFollower(
@@ -63,6 +21,8 @@ internal sealed class GroupFollower(
 {
     private const int ConcurrentReads = 64;
     private const string ShareProtocol = "share";
+
+    internal OffsetDeletions Deletions { get; } = new();
 
     /// <param name="mirror">Selects the groups.</param>
     /// <param name="metadata">The source's metadata of all topics.</param>
@@ -85,38 +45,25 @@ internal sealed class GroupFollower(
         );
         var hidden = await FindHiddenAsync(mirror, listed, ct);
         var (copied, unknown) = await ListCopiedAsync(mirror, topics, listed, ct);
-        var (read, failures) = (
-            new ConcurrentDictionary<string, Dictionary<TopicPartition, (long, string)>>(),
-            new ConcurrentBag<MirrorProblem>()
-        );
         var shares = IdsOf(listed, static group => group.ProtocolType == ShareProtocol);
         var copiesShares = services.Cluster.Image.FormatLevel >= ClusterFeatures.BranchLevel;
         var isAll = promoted.Count > 0 && promoted.Count == topics.Count;
 
         // A group may be missing from the list for lack of an ACL, so only its offsets show that it is gone.
-        await Parallel.ForEachAsync(
+        var (groups, failures) = await ReadEachAsync(
             listed
                 .Select(static group => group.GroupId)
                 .Union(copied.Select(static group => group.Key))
                 .Except(copiesShares ? [] : shares),
-            new ParallelOptions { MaxDegreeOfParallelism = ConcurrentReads, CancellationToken = ct },
-            async (id, token) =>
-            {
-                try
-                {
-                    var offsets = shares.Contains(id)
-                        ? await ReadStartOffsetsAsync(id, metadata, token)
-                        : await ReadOffsetsAsync(id, promoted, isAll, token);
-                    read[id] = offsets.Where(each => topics.Contains(each.Key.Topic)).ToDictionary();
-                }
-                catch (SourceException e)
-                {
-                    failures.Add(e.Problem.For(id));
-                }
-            }
+            topics,
+            (id, token) =>
+                shares.Contains(id)
+                    ? ReadStartOffsetsAsync(id, metadata, token)
+                    : ReadOffsetsAsync(id, promoted, isAll, token),
+            ct
         );
+        var (deleted, kept) = await ClassifyMissingAsync(groups, copied, metadata, topics, ct);
         var active = IdsOf(listed, static group => group.GroupState is not ("Empty" or "Dead")).ToHashSet();
-        var groups = read.OrderBy(static each => each.Key, StringComparer.Ordinal).ToList();
         return new(
             listed.ConvertAll(static each => each.GroupId),
             [
@@ -128,15 +75,12 @@ internal sealed class GroupFollower(
             [
                 .. unknown,
                 .. metadata.OfflineCoordinators.Select(static each => Problems.NoSourceCoordinator.For($"{each}")),
-                .. failures.OrderBy(static each => each.Resources[0], StringComparer.Ordinal),
+                .. failures,
+                .. kept,
                 .. hidden,
                 .. copiesShares ? await CompareConfigsAsync(shares, ct) : shares.Select(NotCopied),
             ],
-            [
-                .. groups.SelectMany(each =>
-                    copied[each.Key].Except(each.Value.Keys).Select(partition => (each.Key, partition))
-                ),
-            ]
+            deleted
         );
     }
 
@@ -195,15 +139,71 @@ internal sealed class GroupFollower(
         Predicate<ListGroupsResponse.ListedGroup> selects
     ) => groups.FindAll(selects).ConvertAll(static group => group.GroupId);
 
+    /// <summary>Returns the groups' offsets in the topics, and the problems of the unreadable groups, by id.</summary>
+    private static async Task<(SortedDictionary<string, Offsets> Groups, List<MirrorProblem> Failures)> ReadEachAsync(
+        IEnumerable<string> groupIds,
+        IReadOnlySet<string> topics,
+        Func<string, CancellationToken, Task<Offsets>> readOne,
+        CancellationToken ct
+    )
+    {
+        var (read, failures) = (new ConcurrentDictionary<string, Offsets>(), new ConcurrentBag<MirrorProblem>());
+        await Parallel.ForEachAsync(
+            groupIds,
+            new ParallelOptions { MaxDegreeOfParallelism = ConcurrentReads, CancellationToken = ct },
+            async (id, token) =>
+            {
+                try
+                {
+                    read[id] = (await readOne(id, token)).Where(each => topics.Contains(each.Key.Topic)).ToDictionary();
+                }
+                catch (SourceException e)
+                {
+                    failures.Add(e.Problem.For(id));
+                }
+            }
+        );
+        return (
+            new(read, StringComparer.Ordinal),
+            [.. failures.OrderBy(static each => each.Resources[0], StringComparer.Ordinal)]
+        );
+    }
+
+    /// <summary>Returns the copied offsets that the source has deleted, and warns of the other missing ones.</summary>
+    private async Task<(List<(string, TopicPartition)> Deleted, List<MirrorProblem> Kept)> ClassifyMissingAsync(
+        SortedDictionary<string, Offsets> groups,
+        ILookup<string, TopicPartition> copied,
+        SourceMetadata metadata,
+        IReadOnlySet<string> topics,
+        CancellationToken ct
+    )
+    {
+        var here = copied.SelectMany(static each => each, static (each, name) => (each.Key, name)).ToHashSet();
+        Deletions.RecordRead(
+            metadata.CoordinatorEpochs,
+            groups.SelectMany(static each => each.Value.Keys, static (each, name) => (each.Key, name)),
+            each => here.Contains(each) || !topics.Contains(each.Partition.Topic)
+        );
+        List<(string GroupId, TopicPartition Partition)> missing =
+        [
+            .. from each in groups
+            from name in copied[each.Key].Except(each.Value.Keys)
+            where name.Partition < metadata.PartitionCountOf(name.Topic)
+            select (each.Key, name),
+        ];
+        if (missing.Count == 0)
+            return ([], []);
+        var later = await source.ReadMetadataAsync([TopicNames.ConsumerOffsets], ct);
+        var deleted = Deletions.SelectDeleted(missing, later.CoordinatorEpochs);
+        var kept = missing.Except(deleted).Select(static each => each.GroupId).Distinct();
+        return (deleted, [.. kept.Select(static id => Problems.OffsetsOnlyHere.For(id))]);
+    }
+
     /// <summary>
     /// Kafka's start offset can stay behind the last finished records. A group without lag has finished all records up
     /// to an end that was read earlier.
     /// </summary>
-    private async Task<Dictionary<TopicPartition, (long Offset, string Metadata)>> ReadStartOffsetsAsync(
-        string groupId,
-        SourceMetadata metadata,
-        CancellationToken ct
-    )
+    private async Task<Offsets> ReadStartOffsetsAsync(string groupId, SourceMetadata metadata, CancellationToken ct)
     {
         var idle =
             from each in await source.ReadStartOffsetsAsync(groupId, ct)
@@ -220,7 +220,7 @@ internal sealed class GroupFollower(
     /// <summary>
     /// A busy transactional group is never stable, so a partial promotion waits only for its own groups.
     /// </summary>
-    private async Task<Dictionary<TopicPartition, (long Offset, string Metadata)>> ReadOffsetsAsync(
+    private async Task<Offsets> ReadOffsetsAsync(
         string groupId,
         IReadOnlySet<string> promoted,
         bool isAll,

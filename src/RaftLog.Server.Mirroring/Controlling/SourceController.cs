@@ -136,6 +136,31 @@ internal sealed class SourceController(
         }
     }
 
+    /// <summary>
+    /// True if the source has lost no copied records. The ends are compared, because a leader here notices that later.
+    /// </summary>
+    internal async Task<bool> HasCopiedRecordsAsync(CancellationToken ct)
+    {
+        if (services.Cluster.Image.Mirrors.GetValueOrDefault(source.Name) is not { } mirror)
+            return false;
+        try
+        {
+            var reports = await calls.GatherAsync(ct);
+            var topics = MirrorDecisions.TopicsToPromote(services.Cluster.Image, source.Name, []);
+            var metadata = await _topics.ReadMetadataAsync(mirror, ct);
+            var ends = await _topics.ReadOffsetsAsync(metadata, topics, [], SourceLeaders.Latest, ct);
+            return ends.Unknown.All(static each => each.Code != Problems.NoSourceLeader.Code)
+                && !ends.Known.Any(end =>
+                    reports[end.Key] is var copy
+                    && (copy.Problem?.Code == Problems.DivergedCode || copy.EndOffset?.Value > end.Value)
+                );
+        }
+        catch (SourceException)
+        {
+            return false;
+        }
+    }
+
     public void Dispose()
     {
         _turn.Dispose();
@@ -218,6 +243,7 @@ internal sealed class SourceController(
         if (RunningMirror is not { } mirror)
         {
             (_findings, _checkpoints, _lasting) = (null, null, []);
+            _groups.Deletions.Reset();
             return IdleInterval;
         }
 
@@ -249,6 +275,7 @@ internal sealed class SourceController(
         {
             // The problems of topics and groups last, even if they cannot be confirmed.
             problems = [e.Problem, .. _lasting];
+            _groups.Deletions.Reset();
         }
         catch (MetadataUnavailableException)
         {

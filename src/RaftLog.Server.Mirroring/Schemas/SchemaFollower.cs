@@ -16,10 +16,14 @@ internal sealed record SchemaProgress(long? CopiedAtMs, List<MirrorProblem> Prob
 /// Copies the schemas of a source's registry while this broker controls its mirror. A pass reads only the subjects that
 /// have new ids. It scans all subjects if it cannot tell which those are, or if the last scan is old. Thread-safe.
 /// </summary>
+/// <param name="hasCopiedRecords">
+/// Returns true if the source still has the copied records. Otherwise it may have lost their schemas too.
+/// </param>
 internal sealed class SchemaFollower(
     string mirror,
     MirrorSourceRegistryOptions options,
     ReloadedSecret? password,
+    Func<CancellationToken, Task<bool>> hasCopiedRecords,
     MirrorServices services
 ) : IDisposable
 {
@@ -78,7 +82,11 @@ internal sealed class SchemaFollower(
                 var contents = await RegistryContents.ReadAsync(source, IsExcluded, []);
                 return
                 [
-                    .. await new SchemaWriter(mirror, new InMemoryRegistry().SendAsync).WriteAsync(contents, ct),
+                    .. await new SchemaWriter(mirror, new InMemoryRegistry().SendAsync).WriteAsync(
+                        contents,
+                        mayRemove: null,
+                        ct
+                    ),
                     .. await new SchemaWriter(mirror, SendAsync).FindConflictsAsync(contents, ct),
                     .. await FindWarningsAsync(source, contents),
                 ];
@@ -171,7 +179,7 @@ internal sealed class SchemaFollower(
             return [.. cache.Problems, .. cache.Warnings];
         var earlier = changed is null ? null : cache.Contents;
         var contents = await RegistryContents.ReadAsync(source, IsExcluded, [], earlier, changed, scans);
-        cache.Problems = await cache.Writer.WriteAsync(contents, ct);
+        cache.Problems = await cache.Writer.WriteAsync(contents, new(() => hasCopiedRecords(ct)), ct);
         if (scans)
         {
             cache.Warnings = await FindWarningsAsync(source, contents);

@@ -18,8 +18,15 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
     private HashSet<string> _completed = [];
 
     /// <summary>Returns the problems of the subjects. A problem keeps no other version from being stored.</summary>
+    /// <param name="contents">The source's registry.</param>
+    /// <param name="mayRemove">Returns false if versions and configs that the source lacks must stay.</param>
+    /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="RegistryException">The registry is unavailable.</exception>
-    internal async Task<List<MirrorProblem>> WriteAsync(RegistryContents contents, CancellationToken ct)
+    internal async Task<List<MirrorProblem>> WriteAsync(
+        RegistryContents contents,
+        Lazy<Task<bool>>? mayRemove,
+        CancellationToken ct
+    )
     {
         var (problems, stored, wanted) = (
             new List<MirrorProblem>(),
@@ -40,20 +47,11 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
                     stored.Add(version.Key);
             }
 
-            await TrySendAsync(
-                "",
-                Request("PUT", "subjects", new() { ["subjects"] = new JsonArray([.. contents.Listed]) })
-            );
-            var numbers = contents.Versions.ToLookup(static each => each.Subject, static each => each.Version);
-            foreach (
-                var subject in contents.Subjects.Except(problems.SelectMany(static each => each.Resources).ToList())
-            )
+            var failed = problems.SelectMany(static each => each.Resources).ToList();
+            foreach (var (subject, request) in ListReplacements(contents, failed))
             {
-                var body = new JsonObject { ["versions"] = new JsonArray([.. numbers[subject]]) };
-                foreach (var key in RegistryContents.ConfigKeys.Append("compatibilityLevel"))
-                    body[key] = contents.Configs.GetValueOrDefault(subject)?[key]?.DeepClone();
-                var path = subject.Length == 0 ? "config" : RemoteRegistry.PathOf(subject);
-                await TrySendAsync(subject, Request("PUT", path, body));
+                if (mayRemove is null || _completed.Contains(KeyOf(request)) || await mayRemove.Value)
+                    await TrySendAsync(subject, request);
             }
         }
         finally
@@ -66,7 +64,7 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
 
         async Task<bool> TrySendAsync(string subject, RegistryRequest request)
         {
-            var key = $"{request.Target} {Convert.ToBase64String(SHA256.HashData(request.Body ?? []))}";
+            var key = KeyOf(request);
             if (!_completed.Contains(key) && await FindProblemAsync(request, ct) is { } problem)
             {
                 problems.Add(subject.Length == 0 ? problem : problem.For(subject));
@@ -93,6 +91,29 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
         }
 
         return conflicts;
+    }
+
+    private static string KeyOf(RegistryRequest request) =>
+        $"{request.Target} {Convert.ToBase64String(SHA256.HashData(request.Body ?? []))}";
+
+    /// <summary>Returns the requests that replace the list of subjects, and each subject's versions and config.</summary>
+    private IEnumerable<(string Subject, RegistryRequest Request)> ListReplacements(
+        RegistryContents contents,
+        List<string> failedSubjects
+    )
+    {
+        yield return ("", Request("PUT", "subjects", new() { ["subjects"] = new JsonArray([.. contents.Listed]) }));
+        var numbers = contents.Versions.ToLookup(static each => each.Subject, static each => each.Version);
+        foreach (var subject in contents.Subjects.Except(failedSubjects))
+        {
+            var body = new JsonObject { ["versions"] = new JsonArray([.. numbers[subject]]) };
+            foreach (var key in RegistryContents.ConfigKeys.Append("compatibilityLevel"))
+                body[key] = contents.Configs.GetValueOrDefault(subject)?[key]?.DeepClone();
+            yield return (
+                subject,
+                Request("PUT", subject.Length == 0 ? "config" : RemoteRegistry.PathOf(subject), body)
+            );
+        }
     }
 
     private RegistryRequest RequestFor(string method, CopiedVersion version) =>

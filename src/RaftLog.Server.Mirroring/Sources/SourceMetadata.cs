@@ -51,6 +51,15 @@ internal sealed class SourceMetadata(MetadataResponse response)
         orderby each.Key.Partition
         select each.Key;
 
+    /// <summary>The leader epochs of the offsets topic; empty if the mirror's user may not describe it.</summary>
+    internal List<int> CoordinatorEpochs =>
+        [
+            .. from each in _partitions
+            where each.Key.Topic == TopicNames.ConsumerOffsets
+            orderby each.Key.Partition
+            select each.Value.LeaderEpoch,
+        ];
+
     internal int PartitionCountOf(string topic) => _topics.GetValueOrDefault(topic)?.Partitions.Count ?? 0;
 
     /// <summary>Omits the partitions that the source lacks.</summary>

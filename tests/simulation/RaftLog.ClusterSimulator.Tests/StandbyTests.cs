@@ -13,6 +13,7 @@ public sealed class StandbyTests
 {
     private const string Group = "billing";
     private const string Force = """{"force":true}""";
+    private const string Subjects = """["orders-value"]""";
     private const long LogStart = 3;
 
     private static readonly TopicPartition Orders = new("orders", 0);
@@ -39,39 +40,66 @@ public sealed class StandbyTests
     public Task An_empty_cluster_at_the_address_of_the_primary_deletes_no_subject() =>
         SimulateAsync(async () =>
         {
-            const string Subjects = """["orders-value"]""";
-            var primary = new ScenarioCluster(1);
-            await primary.StartAsync(1, WithRegistry);
-            var standby = new ScenarioCluster(1, source: primary);
-            await standby.StartAsync(1, WithRegistry);
-            var registration = new HttpCall("POST", "/subjects/orders-value/versions", """{"schema":"\"int\""}""");
-            await EventuallyAsync(async () =>
-                await SendAsync(primary, registration) is not null && await ListAsync(primary) == Subjects
-            );
-            await ApplyAsync(standby, "start", "{}");
-            await EventuallyAsync(async () => await ListAsync(standby) == Subjects);
+            var (primary, standby) = await StartWithRegistryAsync();
+            await RegisterAsync(primary, standby);
 
             primary.Kill(1);
             primary.Wipe(1);
             await primary.StartAsync(1, WithRegistry);
             await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(70));
 
-            Assert.Equal(("[]", Subjects), (await ListAsync(primary), await ListAsync(standby)));
+            Assert.Equal(("[]", Subjects), (await ListSubjectsAsync(primary), await ListSubjectsAsync(standby)));
+        });
 
-            static void WithRegistry(BrokerOptions options)
+    [Fact]
+    public Task A_rollback_of_the_primary_deletes_no_subject_of_the_records_that_it_has_lost() =>
+        SimulateAsync(async () =>
+        {
+            var (primary, standby) = await StartWithRegistryAsync();
+            await primary.Operator.CreateTopicAsync(Orders.Topic, partitions: 1, replicas: 1);
+            await primary.StopAsync(1);
+            var copy = primary.DiskOf(1).Copy();
+            await primary.StartAsync(1, WithRegistry);
+            await primary.ProduceAsync(Orders.Topic);
+            await RegisterAsync(primary, standby);
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(30));
+
+            await primary.StopAsync(1);
+            primary.Mount(1, copy);
+            await primary.StartAsync(1, WithRegistry);
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(70));
+
+            Assert.Equal(("[]", Subjects), (await ListSubjectsAsync(primary), await ListSubjectsAsync(standby)));
+        });
+
+    [Theory]
+    [InlineData(60, 0)] // The source repeats its leader epoch.
+    [InlineData(0, 1)] // No round of the mirror fails.
+    public Task An_offset_that_the_primary_has_lost_is_kept_and_reported(int downSeconds, int restarts) =>
+        SimulateAsync(async () =>
+        {
+            var (primary, standby) = await StartMirrorAsync();
+            await primary.StopAsync(1);
+            var copy = primary.DiskOf(1).Clone();
+            await primary.StartAsync(1);
+            await primary.Operator.CommitAsync("newer", Orders, 1);
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(30));
+
+            await primary.StopAsync(1);
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(downSeconds));
+            primary.Mount(1, copy);
+            await primary.StartAsync(1);
+            for (var i = 0; i < restarts; i++)
             {
-                options.SchemaRegistry.Port = 8081;
-                foreach (var source in options.MirrorSources)
-                    source.SchemaRegistry.Url = "http://primary.invalid";
+                await primary.StopAsync(1);
+                await primary.StartAsync(1);
             }
 
-            static Task<string?> ListAsync(ScenarioCluster cluster) => SendAsync(cluster, new("GET", "/subjects"));
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(70));
 
-            static async Task<string?> SendAsync(ScenarioCluster cluster, HttpCall call)
-            {
-                var client = cluster.NewClient("registry");
-                return (await call.SendAsync(client.Cluster, client.Time))?.Body;
-            }
+            Assert.Equal(1, await standby.Operator.ListOffsetAsync("newer", Orders));
+            var mirrors = await standby.Operator.Api.GetAsync<MirrorList>("mirrors");
+            Assert.Contains(mirrors?.Items[0].Problems ?? [], static each => each.Code == "offsetsOnlyHere");
         });
 
     [Fact]
@@ -158,6 +186,42 @@ public sealed class StandbyTests
 
             Assert.Equal(0, (await standby.Operator.FetchOffsetAsync(Group, Orders)).CommittedOffset);
         });
+
+    private static async Task<(ScenarioCluster Primary, ScenarioCluster Standby)> StartWithRegistryAsync()
+    {
+        var primary = new ScenarioCluster(1);
+        await primary.StartAsync(1, WithRegistry);
+        var standby = new ScenarioCluster(1, source: primary);
+        await standby.StartAsync(1, WithRegistry);
+        return (primary, standby);
+    }
+
+    private static void WithRegistry(BrokerOptions options)
+    {
+        options.SchemaRegistry.Port = 8081;
+        foreach (var source in options.MirrorSources)
+            source.SchemaRegistry.Url = "http://primary.invalid";
+    }
+
+    /// <summary>Registers a subject, and starts a mirror that copies it.</summary>
+    private static async Task RegisterAsync(ScenarioCluster primary, ScenarioCluster standby)
+    {
+        var registration = new HttpCall("POST", "/subjects/orders-value/versions", """{"schema":"\"int\""}""");
+        await EventuallyAsync(async () =>
+            await SendAsync(primary, registration) is not null && await ListSubjectsAsync(primary) == Subjects
+        );
+        await ApplyAsync(standby, "start", "{}");
+        await EventuallyAsync(async () => await ListSubjectsAsync(standby) == Subjects);
+    }
+
+    private static Task<string?> ListSubjectsAsync(ScenarioCluster cluster) =>
+        SendAsync(cluster, new("GET", "/subjects"));
+
+    private static async Task<string?> SendAsync(ScenarioCluster cluster, HttpCall call)
+    {
+        var client = cluster.NewClient("registry");
+        return (await call.SendAsync(client.Cluster, client.Time))?.Body;
+    }
 
     /// <summary>Lets the source's log start overtake the copy, and kills a topic's only replica, broker 4.</summary>
     private static async Task<ScenarioCluster> TrimEarlyAndKillLeaderAsync(string topic)
