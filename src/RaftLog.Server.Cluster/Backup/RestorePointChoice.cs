@@ -94,7 +94,13 @@ internal sealed class RestorePointChoice(RemoteStorage storage, string backupId,
         var recorded = metadata.Progress?.Of(backup.Group);
         if (BeforeMs is not null || !point.IsUploaded)
             return point with { CompleteMs = backup.CompleteMs };
-        if (recorded?.EndOffset > backup.EndOffset.Value || (hasCorruptSuccessor && recorded is null))
+
+        // After an unclean election, a newer manifest can end earlier.
+        var isSuperseded =
+            recorded?.EndOffset > backup.EndOffset.Value
+            && recorded?.CompleteMs is { } ms
+            && (ms == 0 || ms >= backup.CompleteMs);
+        if (isSuperseded || (hasCorruptSuccessor && recorded is null))
             return point.WithProblem(
                 $"The newest manifest is lost. The one of {Format(backup.TimeMs)} ends at offset {backup.EndOffset}"
                     + (recorded is { EndOffset: var end } ? $" instead of {end}." : ".")

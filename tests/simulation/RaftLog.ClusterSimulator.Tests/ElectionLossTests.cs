@@ -1,38 +1,17 @@
-using System.Net;
-using System.Text.Json.Nodes;
+using System.Text.Json;
 using RaftLog.Admin.Models;
-using RaftLog.ClusterSimulator.Claims;
 using RaftLog.ClusterSimulator.Clients;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Configuration;
-using RaftLog.Storage.Objects;
 
 namespace RaftLog.ClusterSimulator.Tests;
 
-/// <summary>
-/// The transactions and records that an unclean election keeps (ADR 0013, ADR 0048). Brokers 4 and 5 are lost, and
-/// broker 3 survives.
-/// </summary>
-public sealed class ElectionLossTests
+/// <summary>The transactions and records that an unclean election keeps (ADR 0013, ADR 0048).</summary>
+public sealed class ElectionLossTests : RecoveryScenario
 {
-    private static readonly TopicPartition Output = new("out", 0);
-    private static readonly TopicPartition Coordinator = new(TopicNames.TransactionState, 0);
-    private static readonly int[] Doomed = [3, 4, 5];
-    private static readonly int[] Safe = [1, 2, 3];
-
-    private readonly MemoryObjectStore _store = new();
-    private bool _hasBucket;
-    private int _seeds = 3;
-    private Action<BrokerOptions>? _alter;
-
-    private ScenarioCluster Cluster => field ??= new(_seeds);
-
-    private AdminApiClient Api => field ??= new(Cluster.NewClient("operator"));
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -165,41 +144,6 @@ public sealed class ElectionLossTests
             Assert.Equal(["shared", "backed up"], await ReadAsync());
         });
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task A_replacement_keeps_the_log_of_a_returning_broker_unless_it_has_uploaded_it(bool isOffline) =>
-        SimulateAsync(async () =>
-        {
-            _hasBucket = true;
-            await StartAsync(Doomed, Safe, isV2: true);
-            await Cluster.ProduceAsync(Output.Topic, "backed up");
-            var backup = await BackUpAsync();
-            await Cluster.ProduceAsync(Output.Topic, "last");
-            int[] lost = isOffline ? [4, 5] : [4];
-            await Cluster.LoseAsync(lost);
-
-            await RestoreAsync(backup, new(Output.Topic, Replace: true, Accept: isOffline ? [$"{Output}"] : null));
-            await Task.WhenAll(lost.Select(StartBrokerAsync));
-
-            await EventuallyAsync(() => Cluster.Image(4).DeletedTopics.IsEmpty);
-            Assert.Equal(isOffline ? 1 : 0, Cluster.Quarantined(4).Count);
-        });
-
-    [Fact]
-    public Task A_replacement_keeps_the_records_that_an_earlier_election_has_lost() =>
-        SimulateAsync(async () =>
-        {
-            var backup = await LoseBackedUpRecordAsync();
-            await ElectAsync(Output, alter: static request => request.IsForced = true);
-
-            await RestoreAsync(backup, new(Output.Topic, Replace: true, Accept: [$"{Output}"]));
-            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
-
-            await EventuallyAsync(() => Cluster.Image(4).DeletedTopics.IsEmpty);
-            Assert.Single(Cluster.Quarantined(4));
-        });
-
     [Fact]
     public Task An_elected_coordinator_gives_consumers_no_offset_below_the_log_start() =>
         SimulateAsync(async () =>
@@ -243,27 +187,6 @@ public sealed class ElectionLossTests
             var result = await ElectAsync(Output);
 
             Assert.EndsWith(ElectionLoss.CompactedCommits, result.ErrorMessage, StringComparison.Ordinal);
-        });
-
-    [Fact]
-    public Task After_a_metadata_recovery_a_replacement_does_not_empty_a_partition_of_the_previous_backup() =>
-        SimulateAsync(async () =>
-        {
-            var previous = await LoseBackedUpRecordAsync();
-            Cluster.Kill(1, 2, 3);
-            Cluster.Wipe(3);
-            Cluster.MoveToNewDisk(1);
-            Cluster.Recover(1);
-            await StartBrokerAsync(1);
-            await Task.WhenAll(StartBrokerAsync(2), StartBrokerAsync(3));
-            await EventuallyAsync(() => Cluster.Image(1).Backup?.PreviousId == previous);
-            var (current, request) = (Cluster.Image(1).Backup?.Id ?? "", new TopicRestoreRequest(Output.Topic));
-
-            await EventuallyAsync(async () =>
-            {
-                Assert.Null(await Api.RestoreAsync(current, request with { Replace = true, Accept = [$"{Output}"] }));
-                return Api.LastError.Contains($"--from {previous}", StringComparison.Ordinal);
-            });
         });
 
     [Fact]
@@ -363,7 +286,7 @@ public sealed class ElectionLossTests
     public Task A_deposed_leaders_longer_log_does_not_hide_the_loss_of_backed_up_records() =>
         SimulateAsync(async () =>
         {
-            (_hasBucket, _alter) = (true, static options => options.Tiering.DeleteDelay = TimeSpan.FromSeconds(10));
+            (HasBucket, Alter) = (true, static options => options.Tiering.DeleteDelay = TimeSpan.FromSeconds(10));
             await StartAsync(Doomed, Safe, isV2: true);
             await Cluster.EverywhereAsync(Output.Topic, static each =>
                 each is { Leader.Value: 3, State.InSync.Length: 3 }
@@ -393,29 +316,10 @@ public sealed class ElectionLossTests
         });
 
     [Fact]
-    public Task A_replacement_repairs_a_corrupt_object_before_it_deletes_the_replicas() =>
-        SimulateAsync(async () =>
-        {
-            await StartStandaloneAsync();
-            await Cluster.ProduceAsync(Output.Topic, "intact");
-            var backup = await BackUpAsync();
-            foreach (
-                var (_, content) in _store.Objects.Where(static each =>
-                    each.Key.EndsWith(".log", StringComparison.Ordinal)
-                )
-            )
-                content[content.Length / 2] ^= 1;
-
-            await RestoreAsync(backup, new(Output.Topic, Replace: true));
-
-            Assert.Equal(["intact"], await ReadAsync());
-        });
-
-    [Fact]
     public Task An_election_stops_if_only_the_backup_has_the_offsets_of_groups() =>
         SimulateAsync(async () =>
         {
-            _hasBucket = true;
+            HasBucket = true;
             await StartAsync(Safe, Safe, isV2: true);
             var offsets = new TopicPartition(TopicNames.ConsumerOffsets, 0);
             await Cluster.Operator.CommitAsync("g", Output, 0);
@@ -428,43 +332,6 @@ public sealed class ElectionLossTests
             var result = await ElectAsync(offsets, ErrorCode.PolicyViolation);
 
             Assert.Contains("To save the groups' offsets", result.ErrorMessage, StringComparison.Ordinal);
-        });
-
-    [Fact]
-    public Task A_standalone_broker_names_the_transactions_that_a_replacement_drops() =>
-        SimulateAsync(async () =>
-        {
-            await StartStandaloneAsync();
-            await Cluster.ProduceAsync(Output.Topic);
-            var backup = await BackUpAsync();
-            var beforeMs = Clock.GetUtcNow().ToUnixTimeMilliseconds();
-            var producer = NewProducer(isV2: true);
-            await producer.InitAsync();
-            await RunAsync(producer, "dropped", commits: true);
-
-            var receipt = await RestoreAsync(backup, new(Output.Topic, Before: beforeMs, Replace: true));
-
-            Assert.Contains("billing", string.Concat(receipt.Warnings ?? []), StringComparison.Ordinal);
-        });
-
-    [Fact]
-    public Task A_restore_restarts_the_retention_of_offsets() =>
-        SimulateAsync(async () =>
-        {
-            _alter = static options =>
-            {
-                options.Groups["offsets.retention.minutes"] = "1";
-                options.Groups["offsets.retention.check.interval.ms"] = "1000";
-            };
-            await StartStandaloneAsync();
-            await Cluster.Operator.CommitAsync("g", Output, await Cluster.ProduceAsync(Output.Topic));
-            var backup = await BackUpAsync();
-            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(45));
-
-            await RestoreAsync(backup, new(Output.Topic, Replace: true));
-            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(45));
-
-            Assert.Equal(0, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
         });
 
     [Fact]
@@ -490,46 +357,6 @@ public sealed class ElectionLossTests
         });
 
     [Fact]
-    public Task A_replacement_needs_acceptance_if_uploads_were_paused_after_the_restore_point() =>
-        SimulateAsync(async () =>
-        {
-            await StartStandaloneAsync();
-            await Cluster.ProduceAsync(Output.Topic);
-            var (backup, beforeMs) = (await BackUpAsync(), Clock.GetUtcNow().ToUnixTimeMilliseconds());
-            await Cluster.Operator.SetConfigAsync(
-                ConfigResourceType.Topic,
-                Output.Topic,
-                "remote.log.copy.disable",
-                "true"
-            );
-            await Cluster.ProduceAsync(Output.Topic, "only copy");
-
-            Assert.Null(
-                await Api.RestoreAsync(backup, new TopicRestoreRequest(Output.Topic, Before: beforeMs, Replace: true))
-            );
-
-            Assert.Contains("disable uploads", Api.LastError, StringComparison.Ordinal);
-        });
-
-    [Fact]
-    public Task An_offset_that_a_restore_has_rewound_follows_a_later_trim() =>
-        SimulateAsync(async () =>
-        {
-            _hasBucket = true;
-            await StartAsync(Safe, Safe, isV2: true);
-            await Cluster.ProduceAsync(Output.Topic);
-            var backup = await BackUpAsync();
-            var beforeMs = Clock.GetUtcNow().ToUnixTimeMilliseconds();
-            await Cluster.Operator.CommitAsync("g", Output, await Cluster.ProduceAsync(Output.Topic, "lost") + 1);
-            await RestoreAsync(backup, new(Output.Topic, Before: beforeMs, Replace: true));
-
-            var end = await Cluster.ProduceAsync(Output.Topic, "expired") + 1;
-            await Cluster.Operator.TrimAsync(Output, end);
-
-            Assert.Equal(end, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
-        });
-
-    [Fact]
     public Task A_forced_election_leaves_the_lost_records_in_the_backup() =>
         SimulateAsync(async () =>
         {
@@ -550,7 +377,7 @@ public sealed class ElectionLossTests
     public Task Commits_whose_coordinator_is_lost_too_are_reported_as_unknown() =>
         SimulateAsync(async () =>
         {
-            _hasBucket = true;
+            HasBucket = true;
             var producer = await StartAsync(Doomed, Doomed, isV2: true);
             await Cluster.ProduceAsync(Output.Topic);
             var backup = await BackUpAsync();
@@ -564,37 +391,6 @@ public sealed class ElectionLossTests
 
             Assert.Contains("cannot be listed", string.Concat(receipt.Warnings ?? []), StringComparison.Ordinal);
             Assert.Contains("cannot be listed", result.ErrorMessage, StringComparison.Ordinal);
-        });
-
-    [Fact]
-    public Task The_restore_of_a_deleted_topic_warns_of_partial_transactions() =>
-        SimulateAsync(async () =>
-        {
-            _hasBucket = true;
-            await RunAsync(await StartAsync(Safe, Safe, isV2: true), "a", commits: true);
-            var backup = await BackUpAsync();
-            await Cluster.Operator.TryDeleteTopicAsync(Output.Topic);
-
-            var receipt = await RestoreAsync(backup, new(Output.Topic));
-
-            Assert.Contains("cannot be listed", string.Concat(receipt.Warnings ?? []), StringComparison.Ordinal);
-        });
-
-    [Fact]
-    public Task A_replacement_names_the_committed_transactions_that_it_drops() =>
-        SimulateAsync(async () =>
-        {
-            _hasBucket = true;
-            var producer = await StartAsync(Doomed, Safe, isV2: true);
-            await Cluster.ProduceAsync(Output.Topic);
-            var backup = await BackUpAsync();
-            await RunAsync(producer, "dropped", commits: true, () => Cluster.LoseAsync(4, 5));
-
-            var receipt = await RestoreAsync(backup, new(Output.Topic, Replace: true, Accept: [$"{Output}"]));
-
-            Assert.Contains(receipt.Warnings ?? [], static each =>
-                each.EndsWith("may lack records: billing.", StringComparison.Ordinal)
-            );
         });
 
     [Theory]
@@ -645,7 +441,7 @@ public sealed class ElectionLossTests
         SimulateAsync(async () =>
         {
             await LoseBackedUpRecordAsync();
-            _store.Intercept = static (_, _, cancellationToken) =>
+            Store.Intercept = static (_, _, cancellationToken) =>
                 new TaskCompletionSource().Task.WaitAsync(cancellationToken);
 
             var result = await ElectAsync(Output, ErrorCode.PolicyViolation);
@@ -653,126 +449,23 @@ public sealed class ElectionLossTests
             Assert.Contains("cannot be read", result.ErrorMessage, StringComparison.Ordinal);
         });
 
-    /// <summary>Runs <paramref name="beforeEnd"/> once the running replicas have the transaction's record.</summary>
-    private static Task<bool> RunAsync(
-        TransactionalProducer producer,
-        string value,
-        bool commits,
-        Func<Task>? beforeEnd = null
-    ) => producer.RunAsync(new[] { value }.ToLookup(static _ => Output), commits, async () =>
+    [Fact]
+    public Task A_manifest_that_an_election_has_shortened_is_not_reported_as_lost() =>
+        SimulateAsync(async () =>
         {
-            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(1));
-            await (beforeEnd?.Invoke() ?? Task.CompletedTask);
-            return true;
+            var backup = await LoseBackedUpRecordAsync();
+            await ElectAsync(Output, alter: static request => request.IsForced = true);
+            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
+
+            for (var second = 0; second < 120; second++)
+            {
+                var detail = await Api.GetAsync<BackupDetail>($"backups/{backup}");
+                Assert.DoesNotContain(
+                    "manifest is lost",
+                    JsonSerializer.Serialize(detail, ApiJson.Default.BackupDetail),
+                    StringComparison.Ordinal
+                );
+                await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(1));
+            }
         });
-
-    private static Task<bool> HoldOpenAsync(TransactionalProducer producer) =>
-        producer.RunAsync(
-            Enumerable.Repeat("open", 1).ToLookup(static _ => Output),
-            commits: false,
-            sendOffsets: static () => Task.FromResult(false)
-        );
-
-    private async Task<TransactionalProducer> StartAsync(int[] output, int[] coordinator, bool isV2)
-    {
-        await Task.WhenAll(Enumerable.Range(1, 5).Select(StartBrokerAsync));
-        await Cluster.CreateAsync(Output.Topic, output);
-        var producer = NewProducer(isV2);
-        await producer.InitAsync();
-        await Cluster.MoveAsync(Coordinator, coordinator);
-        return producer;
-    }
-
-    private async Task StartStandaloneAsync()
-    {
-        (_hasBucket, _seeds) = (true, 0);
-        await StartBrokerAsync(1);
-        await Cluster.Operator.CreateTopicAsync(Output.Topic, partitions: 1, replicas: 1);
-    }
-
-    private Task<ScenarioBroker> StartBrokerAsync(int id)
-    {
-        Cluster.MachineOf(id).OwnStore = _store;
-        return Cluster.StartAsync(id, options =>
-        {
-            options.Transactions["transaction.state.log.num.partitions"] = "1";
-            options.Groups["offsets.topic.num.partitions"] = "1";
-            options.TopicDefaults["min.insync.replicas"] = "2";
-            options.SchemaRegistry.Port = 8081;
-            options.Tiering.Url = _hasBucket ? "file:///store" : null;
-            _alter?.Invoke(options);
-        });
-    }
-
-    private TransactionalProducer NewProducer(bool isV2) =>
-        new(Cluster.NewClient("producer"), "billing", isV2, new Ledger(CurrentWorld));
-
-    private async Task<string> LoseBackedUpRecordAsync()
-    {
-        _hasBucket = true;
-        await StartAsync(Doomed, Safe, isV2: true);
-        await Cluster.ProduceAsync(Output.Topic, "shared");
-        await Cluster.StopAsync(3);
-        await Cluster.ProduceAsync(Output.Topic, "backed up");
-        var backup = await BackUpAsync();
-        await Cluster.LoseAsync(4, 5);
-        await StartBrokerAsync(3);
-        return backup;
-    }
-
-    private async Task<int?> RegisterAsync(string type)
-    {
-        var (client, id) = (Cluster.NewClient("registry"), (int?)null);
-        var call = new HttpCall(
-            "POST",
-            $"/subjects/{type}/versions",
-            new JsonObject { ["schema"] = $"\"{type}\"" }.ToJsonString()
-        );
-        await EventuallyAsync(async () =>
-            await call.SendAsync(client.Cluster, client.Time) is (HttpStatusCode.OK, var body)
-            && (id = (int?)JsonNode.Parse(body)?["id"]) is not null
-        );
-        return id;
-    }
-
-    private async Task<string> BackUpAsync()
-    {
-        BackupReceipt? receipt = null;
-        await EventuallyAsync(async () => (receipt = await Api.BackUpAsync()) is { Incomplete: [] });
-        return Assert.IsType<string>(receipt?.Id);
-    }
-
-    private async Task<RestoreReceipt> RestoreAsync(string backup, TopicRestoreRequest request)
-    {
-        RestoreReceipt? receipt = null;
-        await EventuallyAsync(async () => (receipt = await Api.RestoreAsync(backup, request)) is not null);
-        return Assert.IsType<RestoreReceipt>(receipt);
-    }
-
-    private async Task<ElectLeadersResponse.PartitionResult> ElectAsync(
-        TopicPartition partition,
-        ErrorCode expected = ErrorCode.None,
-        Action<ElectLeadersRequest>? alter = null
-    )
-    {
-        var request = RecoverySteps.UncleanElectionOf(partition.Topic);
-        alter?.Invoke(request);
-        using var client = Cluster[await Cluster.ControllerAsync()].Connect();
-        var response = await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(request, 2);
-        var result = response.ReplicaElectionResults.Single(each => each.Topic == partition.Topic).PartitionResult[0];
-        Assert.True(result.ErrorCode == expected, $"{result.ErrorCode}: {result.ErrorMessage}");
-        return result;
-    }
-
-    /// <summary>Reads the committed records, once every transaction has ended.</summary>
-    private async Task<IEnumerable<string>> ReadAsync()
-    {
-        var records = await new PartitionReader(
-            Cluster.NewClient("reader"),
-            Output,
-            PartitionReader.Earliest
-        ).ReadAsync(WaitTimeout);
-        Assert.NotNull(records);
-        return records.Select(static each => each.Value);
-    }
 }

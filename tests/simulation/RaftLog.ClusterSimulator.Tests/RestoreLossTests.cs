@@ -1,0 +1,191 @@
+using RaftLog.Admin.Models;
+using RaftLog.Configs;
+
+namespace RaftLog.ClusterSimulator.Tests;
+
+/// <summary>The records, transactions and offsets that the restore of a topic keeps (ADR 0044).</summary>
+public sealed class RestoreLossTests : RecoveryScenario
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_replacement_keeps_the_log_of_a_returning_broker_unless_it_has_uploaded_it(bool isOffline) =>
+        SimulateAsync(async () =>
+        {
+            HasBucket = true;
+            await StartAsync(Doomed, Safe, isV2: true);
+            await Cluster.ProduceAsync(Output.Topic, "backed up");
+            var backup = await BackUpAsync();
+            await Cluster.ProduceAsync(Output.Topic, "last");
+            int[] lost = isOffline ? [4, 5] : [4];
+            await Cluster.LoseAsync(lost);
+
+            await RestoreAsync(backup, new(Output.Topic, Replace: true, Accept: isOffline ? [$"{Output}"] : null));
+            await Task.WhenAll(lost.Select(StartBrokerAsync));
+
+            await EventuallyAsync(() => Cluster.Image(4).DeletedTopics.IsEmpty);
+            Assert.Equal(isOffline ? 1 : 0, Cluster.Quarantined(4).Count);
+        });
+
+    [Fact]
+    public Task A_replacement_keeps_the_records_that_an_earlier_election_has_lost() =>
+        SimulateAsync(async () =>
+        {
+            var backup = await LoseBackedUpRecordAsync();
+            await ElectAsync(Output, alter: static request => request.IsForced = true);
+
+            await RestoreAsync(backup, new(Output.Topic, Replace: true, Accept: [$"{Output}"]));
+            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
+
+            await EventuallyAsync(() => Cluster.Image(4).DeletedTopics.IsEmpty);
+            Assert.Single(Cluster.Quarantined(4));
+        });
+
+    [Fact]
+    public Task After_a_metadata_recovery_a_replacement_does_not_empty_a_partition_of_the_previous_backup() =>
+        SimulateAsync(async () =>
+        {
+            var previous = await LoseBackedUpRecordAsync();
+            Cluster.Kill(1, 2, 3);
+            Cluster.Wipe(3);
+            Cluster.MoveToNewDisk(1);
+            Cluster.Recover(1);
+            await StartBrokerAsync(1);
+            await Task.WhenAll(StartBrokerAsync(2), StartBrokerAsync(3));
+            await EventuallyAsync(() => Cluster.Image(1).Backup?.PreviousId == previous);
+            var (current, request) = (Cluster.Image(1).Backup?.Id ?? "", new TopicRestoreRequest(Output.Topic));
+
+            await EventuallyAsync(async () =>
+            {
+                Assert.Null(await Api.RestoreAsync(current, request with { Replace = true, Accept = [$"{Output}"] }));
+                return Api.LastError.Contains($"--from {previous}", StringComparison.Ordinal);
+            });
+        });
+
+    [Fact]
+    public Task A_replacement_repairs_a_corrupt_object_before_it_deletes_the_replicas() =>
+        SimulateAsync(async () =>
+        {
+            await StartStandaloneAsync();
+            await Cluster.ProduceAsync(Output.Topic, "intact");
+            var backup = await BackUpAsync();
+            foreach (
+                var (_, content) in Store.Objects.Where(static each =>
+                    each.Key.EndsWith(".log", StringComparison.Ordinal)
+                )
+            )
+                content[content.Length / 2] ^= 1;
+
+            await RestoreAsync(backup, new(Output.Topic, Replace: true));
+
+            Assert.Equal(["intact"], await ReadAsync());
+        });
+
+    [Fact]
+    public Task A_standalone_broker_names_the_transactions_that_a_replacement_drops() =>
+        SimulateAsync(async () =>
+        {
+            await StartStandaloneAsync();
+            await Cluster.ProduceAsync(Output.Topic);
+            var backup = await BackUpAsync();
+            var beforeMs = Clock.GetUtcNow().ToUnixTimeMilliseconds();
+            var producer = NewProducer(isV2: true);
+            await producer.InitAsync();
+            await RunAsync(producer, "dropped", commits: true);
+
+            var receipt = await RestoreAsync(backup, new(Output.Topic, Before: beforeMs, Replace: true));
+
+            Assert.Contains("billing", string.Concat(receipt.Warnings ?? []), StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public Task A_restore_restarts_the_retention_of_offsets() =>
+        SimulateAsync(async () =>
+        {
+            Alter = static options =>
+            {
+                options.Groups["offsets.retention.minutes"] = "1";
+                options.Groups["offsets.retention.check.interval.ms"] = "1000";
+            };
+            await StartStandaloneAsync();
+            await Cluster.Operator.CommitAsync("g", Output, await Cluster.ProduceAsync(Output.Topic));
+            var backup = await BackUpAsync();
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(45));
+
+            await RestoreAsync(backup, new(Output.Topic, Replace: true));
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(45));
+
+            Assert.Equal(0, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+        });
+
+    [Fact]
+    public Task A_replacement_needs_acceptance_if_uploads_were_paused_after_the_restore_point() =>
+        SimulateAsync(async () =>
+        {
+            await StartStandaloneAsync();
+            await Cluster.ProduceAsync(Output.Topic);
+            var (backup, beforeMs) = (await BackUpAsync(), Clock.GetUtcNow().ToUnixTimeMilliseconds());
+            await Cluster.Operator.SetConfigAsync(
+                ConfigResourceType.Topic,
+                Output.Topic,
+                "remote.log.copy.disable",
+                "true"
+            );
+            await Cluster.ProduceAsync(Output.Topic, "only copy");
+
+            Assert.Null(
+                await Api.RestoreAsync(backup, new TopicRestoreRequest(Output.Topic, Before: beforeMs, Replace: true))
+            );
+
+            Assert.Contains("disable uploads", Api.LastError, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public Task An_offset_that_a_restore_has_rewound_follows_a_later_trim() =>
+        SimulateAsync(async () =>
+        {
+            HasBucket = true;
+            await StartAsync(Safe, Safe, isV2: true);
+            await Cluster.ProduceAsync(Output.Topic);
+            var backup = await BackUpAsync();
+            var beforeMs = Clock.GetUtcNow().ToUnixTimeMilliseconds();
+            await Cluster.Operator.CommitAsync("g", Output, await Cluster.ProduceAsync(Output.Topic, "lost") + 1);
+            await RestoreAsync(backup, new(Output.Topic, Before: beforeMs, Replace: true));
+
+            var end = await Cluster.ProduceAsync(Output.Topic, "expired") + 1;
+            await Cluster.Operator.TrimAsync(Output, end);
+
+            Assert.Equal(end, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+        });
+
+    [Fact]
+    public Task The_restore_of_a_deleted_topic_warns_of_partial_transactions() =>
+        SimulateAsync(async () =>
+        {
+            HasBucket = true;
+            await RunAsync(await StartAsync(Safe, Safe, isV2: true), "a", commits: true);
+            var backup = await BackUpAsync();
+            await Cluster.Operator.TryDeleteTopicAsync(Output.Topic);
+
+            var receipt = await RestoreAsync(backup, new(Output.Topic));
+
+            Assert.Contains("cannot be listed", string.Concat(receipt.Warnings ?? []), StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public Task A_replacement_names_the_committed_transactions_that_it_drops() =>
+        SimulateAsync(async () =>
+        {
+            HasBucket = true;
+            var producer = await StartAsync(Doomed, Safe, isV2: true);
+            await Cluster.ProduceAsync(Output.Topic);
+            var backup = await BackUpAsync();
+            await RunAsync(producer, "dropped", commits: true, () => Cluster.LoseAsync(4, 5));
+
+            var receipt = await RestoreAsync(backup, new(Output.Topic, Replace: true, Accept: [$"{Output}"]));
+
+            Assert.Contains(receipt.Warnings ?? [], static each =>
+                each.EndsWith("may lack records: billing.", StringComparison.Ordinal)
+            );
+        });
+}
