@@ -106,21 +106,31 @@ internal static class JsonContracts
         && !field.IsDefined(typeof(JsonIgnoreAttribute))
         && AttributeOf(field, NewtonsoftIgnore) is null;
 
-    /// <summary>
-    /// Finds a type in the same assembly that adds properties. With polymorphism, an undeclared type fails loudly.
-    /// </summary>
+    /// <summary>Finds a loaded type that adds properties. With polymorphism, an undeclared type fails loudly.</summary>
     private static Type? FindUndeclaredSubtype(JsonTypeInfo contract) =>
         contract is { Type: { IsSealed: false } type, PolymorphismOptions: null }
-            ? Array.Find(TypesOf(type.Assembly), other =>
-                other is { IsAbstract: false }
-                && other != type
-                && type.IsAssignableFrom(other)
-                && SettableNamesOf(other).Except(type.GetProperties().Select(static each => each.Name)).Any()
-            )
+            ? UsersOf(type.Assembly)
+                .SelectMany(TypesOf)
+                .FirstOrDefault(other =>
+                    other is { IsAbstract: false }
+                    && other != type
+                    && type.IsAssignableFrom(other)
+                    && SettableNamesOf(other).Except(type.GetProperties().Select(static each => each.Name)).Any()
+                )
             : null;
 
     private static IEnumerable<string> SettableNamesOf(Type type) =>
         type.GetProperties().Where(static each => each.CanWrite).Select(static each => each.Name);
+
+    private static IEnumerable<Assembly> UsersOf(Assembly assembly) =>
+        AppDomain
+            .CurrentDomain.GetAssemblies()
+            .Where(each =>
+                RuntimeFeature.IsDynamicCodeSupported
+                && !each.IsDynamic
+                && each.GetReferencedAssemblies().Any(name => name.Name == assembly.GetName().Name)
+            )
+            .Prepend(assembly);
 
     private static Type?[] TypesOf(Assembly assembly)
     {
