@@ -96,7 +96,7 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
             .ConfigureAwait(false);
         await using (transaction.ConfigureAwait(false))
         {
-            TransactionGuard.Instance.Begin(db);
+            var attempt = TransactionGuard.Instance.Begin(db);
             try
             {
                 if (await HandleAsync(context, next, ct).ConfigureAwait(false) is not { } mark)
@@ -107,7 +107,9 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
                     progress?.Committed(_expected, mark);
             }
             catch (Exception e)
-                when (db.Database.GetDbConnection().State is ConnectionState.Closed or ConnectionState.Broken)
+                when (!attempt.IsRolledBack
+                    && db.Database.GetDbConnection().State is ConnectionState.Closed or ConnectionState.Broken
+                )
             {
                 Failure.Mark(e, KindOfOutage);
                 throw;
@@ -129,7 +131,13 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
     )
     {
         if (await AsDependencyAsync(() => MarkAsync(context, ct)).ConfigureAwait(false) is not [var first, ..] marks)
+        {
+            // Nothing was written, and a rollback would put the records of outer middleware in doubt.
+            TransactionGuard.Instance.End(db);
+            await db.Database.CommitTransactionAsync(ct).ConfigureAwait(false);
             return null;
+        }
+
         var ids = marks.Count == 1 ? Interceptors.Find<OutboxInterceptor>(db)?.PendingOf(db).Ids : null;
         ids?.DeriveFrom(first);
         try

@@ -10,7 +10,7 @@ namespace RaftLog.Client.EntityFrameworkCore.Inbox;
 /// </summary>
 internal sealed class TransactionGuard : DbConnectionInterceptor, IDbTransactionInterceptor
 {
-    private readonly ConditionalWeakTable<DbContext, object?> _guarded = [];
+    private readonly ConditionalWeakTable<DbContext, Attempt> _guarded = [];
 
     internal static TransactionGuard Instance { get; } = new();
 
@@ -19,7 +19,7 @@ internal sealed class TransactionGuard : DbConnectionInterceptor, IDbTransaction
         ConnectionEventData eventData,
         InterceptionResult result
     ) =>
-        eventData.Context is { } context && _guarded.TryGetValue(context, out _)
+        IsGuarded(eventData)
             ? throw new InvalidOperationException("The inbox's transaction has lost its database connection.")
             : result;
 
@@ -35,7 +35,7 @@ internal sealed class TransactionGuard : DbConnectionInterceptor, IDbTransaction
         TransactionEventData eventData,
         InterceptionResult result
     ) =>
-        eventData.Context is { } context && _guarded.TryGetValue(context, out _)
+        IsGuarded(eventData)
             ? throw new InvalidOperationException(
                 "The inbox commits its transaction itself. Remove the handler's Commit."
             )
@@ -48,7 +48,33 @@ internal sealed class TransactionGuard : DbConnectionInterceptor, IDbTransaction
         CancellationToken cancellationToken = default
     ) => new(TransactionCommitting(transaction, eventData, result));
 
-    internal void Begin(DbContext context) => _guarded.AddOrUpdate(context, null);
+    public void TransactionRolledBack(DbTransaction transaction, TransactionEndEventData eventData)
+    {
+        if (eventData.Context is { } context && _guarded.TryGetValue(context, out var attempt))
+            attempt.IsRolledBack = true;
+    }
+
+    public Task TransactionRolledBackAsync(
+        DbTransaction transaction,
+        TransactionEndEventData eventData,
+        CancellationToken cancellationToken = default
+    )
+    {
+        TransactionRolledBack(transaction, eventData);
+        return Task.CompletedTask;
+    }
+
+    internal Attempt Begin(DbContext context) => _guarded.GetValue(context, static _ => new());
 
     internal void End(DbContext context) => _guarded.Remove(context);
+
+    private bool IsGuarded(DbContextEventData eventData) =>
+        eventData.Context is { } context && _guarded.TryGetValue(context, out _);
+
+    /// <summary>The state of a guarded transaction.</summary>
+    internal sealed class Attempt
+    {
+        /// <summary>True if the handler has rolled the transaction back, which closes its connection.</summary>
+        internal bool IsRolledBack { get; set; }
+    }
 }
