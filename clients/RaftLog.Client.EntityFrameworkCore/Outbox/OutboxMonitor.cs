@@ -85,7 +85,7 @@ internal sealed class OutboxMonitor(Database database, RaftLogClient client, Out
         var last = await table.ReadBoundAsync(isHighest: true, ct).ConfigureAwait(false);
         while (await table.ReadBoundAsync(isHighest: false, ct).ConfigureAwait(false) <= last)
             await Task.Delay(WaitInterval, ct).ConfigureAwait(false);
-        if (await RelayLease.ReadOutboxIdAsync(db, ct).ConfigureAwait(false) is not { } outbox)
+        if (await RelayLease.ReadStateAsync(db, ct).ConfigureAwait(false) is not { OutboxId: var outbox })
             return;
 
         // A commit returns before the brokers have written its markers.

@@ -113,8 +113,10 @@ internal sealed class RelayLease(string owner, TimeSpan timeout, TimeProvider ti
         };
 
     /// <summary>Returns null if no relay has used this table.</summary>
-    internal static Task<Guid?> ReadOutboxIdAsync(DbContext context, CancellationToken ct) =>
-        RowOf(context).Select(static row => (Guid?)Property<Guid>(row, OutboxId)).SingleOrDefaultAsync(ct);
+    internal static Task<LeaseState?> ReadStateAsync(DbContext context, CancellationToken ct) =>
+        RowOf(context)
+            .Select(static row => new LeaseState(Property<Guid>(row, OutboxId), Property<Guid>(row, Token)))
+            .SingleOrDefaultAsync(ct);
 
     /// <summary>Inserts the row, unless it exists.</summary>
     internal static async Task CreateAsync(DbContext context, List<Guid> published, CancellationToken ct)
@@ -164,6 +166,8 @@ internal sealed class RelayLease(string owner, TimeSpan timeout, TimeProvider ti
         return true;
     }
 }
+
+internal sealed record LeaseState(Guid OutboxId, Guid Token);
 
 /// <summary>Another relay has taken the lease. Blast radius: this relay's current term.</summary>
 internal sealed class LeaseLostException() : Exception("Another relay has taken the lease.");

@@ -1,4 +1,7 @@
 using System.Collections.Concurrent;
+using System.Transactions;
+using Microsoft.EntityFrameworkCore.Storage;
+using IsolationLevel = System.Data.IsolationLevel;
 
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
@@ -27,7 +30,7 @@ internal sealed class RelayedTables
             return;
         if (!await IsRelayedAsync(context, mayBeElsewhere ? null : location, ct).ConfigureAwait(false))
             throw new InvalidOperationException(
-                $"No relay reads the table {location.Table} of this {_database.Name}, so the record would never be published. The relay uses the database and the schema that a context gets outside a request. Give all tenants one outbox with AddOutboxTables(schema), or run a relay for each database."
+                $"No relay reads the table {location.Table} of this {_database.Name}, so the record would never be published. The relay uses the database and the schema that a context gets outside a request. Give all tenants one outbox with AddOutboxTables(schema), or run a relay for each database. In a copy of a database, empty {RelayLease.Name} first."
             );
         if (_known.Count >= KnownMax)
             _known.Clear();
@@ -47,8 +50,8 @@ internal sealed class RelayedTables
             && await AsRelayAsync(relay => Task.FromResult(LocationOf(relay))).ConfigureAwait(false) == location
         )
             return true;
-        if (await RelayLease.ReadOutboxIdAsync(context, ct).ConfigureAwait(false) is not null)
-            return true;
+        if (await RelayLease.ReadStateAsync(context, ct).ConfigureAwait(false) is not null)
+            return location is null || !await IsCopyAsync(context, ct).ConfigureAwait(false);
 
         // The first relay may not have started yet.
         await AsRelayAsync(async relay =>
@@ -57,7 +60,21 @@ internal sealed class RelayedTables
                 return true;
             })
             .ConfigureAwait(false);
-        return await RelayLease.ReadOutboxIdAsync(context, ct).ConfigureAwait(false) is not null;
+        return await RelayLease.ReadStateAsync(context, ct).ConfigureAwait(false) is not null;
+    }
+
+    /// <summary>
+    /// A copy of the relay's database has its outbox id, and an old token. So may the snapshot of a transaction.
+    /// </summary>
+    private async Task<bool> IsCopyAsync(DbContext context, CancellationToken ct)
+    {
+        var level = context.Database.CurrentTransaction?.GetDbTransaction().IsolationLevel;
+        if (level is not (null or IsolationLevel.ReadCommitted) || Transaction.Current is not null)
+            return false;
+        var before = await AsRelayAsync(relay => RelayLease.ReadStateAsync(relay, ct)).ConfigureAwait(false);
+        var own = await RelayLease.ReadStateAsync(context, ct).ConfigureAwait(false);
+        var after = await AsRelayAsync(relay => RelayLease.ReadStateAsync(relay, ct)).ConfigureAwait(false);
+        return before == after && own?.OutboxId == before?.OutboxId && own != before;
     }
 
     /// <summary>The request's execution context would give the new context the request's tenant.</summary>
