@@ -32,7 +32,7 @@ public static class RaftLogModelBuilderExtensions
     /// </summary>
     private static EntityTypeBuilder<Row> AddTable(this ModelBuilder model, string name, string? schema)
     {
-        var table = model.SharedTypeEntity<Row>(name);
+        var table = model.SharedTypeEntity<Row>(name).UsePropertyAccessMode(PropertyAccessMode.PreferField);
         if (schema is not null)
             table.Metadata.SetSchema(schema);
         return table;
