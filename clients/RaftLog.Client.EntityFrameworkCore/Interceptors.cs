@@ -46,6 +46,6 @@ internal static class Interceptors
     private static TInterceptor? Find<TInterceptor>(IDbContextOptions options) =>
         AllOf(options).OfType<TInterceptor>().FirstOrDefault();
 
-    private static IEnumerable<IInterceptor> AllOf(IDbContextOptions options) =>
+    internal static IEnumerable<IInterceptor> AllOf(IDbContextOptions options) =>
         options.FindExtension<CoreOptionsExtension>()?.Interceptors ?? [];
 }

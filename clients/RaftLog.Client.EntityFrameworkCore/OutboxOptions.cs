@@ -45,8 +45,7 @@ public sealed class OutboxOptions
 
     /// <summary>
     /// True to publish to this instance's cluster even if the outbox has published to another, as after a failover or
-    /// in
-    /// tests. Defaults to false, so that an instance with a wrong address takes no records away.
+    /// in tests. Defaults to false, so that an instance with a wrong address takes no records away.
     /// </summary>
     public bool AllowsClusterChange { get; set; }
 

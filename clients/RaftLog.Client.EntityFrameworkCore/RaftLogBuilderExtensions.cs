@@ -45,7 +45,7 @@ public static class RaftLogBuilderExtensions
         Interceptors.Add<TContext, OutboxInterceptor>(
             services,
             provider => provider.GetRequiredKeyedService<OutboxInterceptor>(outboxKey),
-            UnsavedRecordsMonitor.AddTo
+            OutboxServices.AddTo
         );
         Interceptors.Add<TContext, CollectingInterceptor>(
             services,

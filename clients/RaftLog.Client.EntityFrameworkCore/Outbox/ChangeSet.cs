@@ -1,36 +1,80 @@
+using System.Collections.Concurrent;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.EntityFrameworkCore.Storage;
+using Values = System.Collections.Generic.List<(
+    Microsoft.EntityFrameworkCore.Metadata.IProperty Property,
+    object? Value
+)>;
 
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
-/// <summary>The application's changes in one save, and what has become of them since.</summary>
+/// <summary>The application's changes in one save with records, and what has become of them since.</summary>
 /// <param name="context">The context.</param>
+/// <param name="session">Identifies this use of the context.</param>
 /// <param name="ignoresTimes">True if the context may stamp new times before a repeat is compared.</param>
-internal sealed class ChangeSet(DbContext context, bool ignoresTimes)
+internal sealed class ChangeSet(DbContext context, object session, bool ignoresTimes)
 {
     private readonly HashSet<object> _detached = new(ReferenceEqualityComparer.Instance);
     private readonly HashSet<object> _reloaded = new(ReferenceEqualityComparer.Instance);
-    private Dictionary<object, EntityState> _states = StatesOf(context);
-    private List<(EntityEntry Entry, List<(IProperty Property, object? Value)> Values)>? _failedValues;
+    private readonly ExecutionStrategy? _strategy = ExecutionStrategy.Current;
+    private readonly Guid? _transaction = context.Database.CurrentTransaction?.TransactionId;
+    private Dictionary<object, EntityState> _states = [];
+    private Dictionary<object, (EntityEntry Entry, Values Values)>? _values;
+    private bool _mayHaveFailed;
+    private int _unsettled;
 
-    /// <summary>Includes the changes that the save's interceptors have made.</summary>
-    internal void Refresh() => _states = StatesOf(context);
+    /// <summary>Other threads may read the records through a shared entity.</summary>
+    internal ConcurrentQueue<PendingRecord> Records { get; } = [];
 
-    /// <summary>Call after a failure, or before one that would go unreported.</summary>
-    internal void CopyValues()
+    internal void Add(PendingRecord record)
+    {
+        Records.Enqueue(record);
+        _unsettled++;
+    }
+
+    internal void OnSettled()
+    {
+        if (Interlocked.Decrement(ref _unsettled) > 0)
+            return;
+        foreach (var entity in _states.Keys)
+            EntityHistory.Remove(entity, this);
+    }
+
+    internal bool HasLostRecords(object other) => Records.Any(each => each.IsLostIn(other));
+
+    /// <summary>Reads the changes, including those that the save's interceptors have made.</summary>
+    internal ChangeSet Refresh()
+    {
+        var states = StatesOf(context);
+        foreach (var entity in states.Keys.Where(each => !_states.ContainsKey(each)))
+            EntityHistory.Add(entity, this);
+        foreach (var entity in _states.Keys.Where(each => !states.ContainsKey(each)))
+            EntityHistory.Remove(entity, this);
+        _states = states;
+        return this;
+    }
+
+    /// <summary>Call after a failure, before one that would go unreported, and before a save that can roll back.</summary>
+    internal void CopyValues(bool mayHaveFailed)
     {
         Refresh();
-        _failedValues =
-        [
-            .. ChangesOf(context)
-                .Where(static each => each.State != EntityState.Deleted)
-                .Select(entry => (entry, ValuesOf(entry))),
-        ];
+        _mayHaveFailed |= mayHaveFailed;
+        _values = ChangesOf(context)
+            .Where(static each => each.State != EntityState.Deleted)
+            .ToDictionary(
+                static each => each.Entity,
+                entry => (entry, ValuesOf(entry)),
+                ReferenceEqualityComparer.Instance
+            );
     }
 
     /// <summary>A reloaded entity that is modified again has its old state, but another change.</summary>
-    internal void OnWithdrawn(EntityEntry entry) =>
-        (entry.State == EntityState.Detached ? _detached : _reloaded).Add(entry.Entity);
+    internal void OnWithdrawn(EntityEntry entry, object other)
+    {
+        if (other == session)
+            (entry.State == EntityState.Detached ? _detached : _reloaded).Add(entry.Entity);
+    }
 
     /// <summary>Returns an entity that the next save would not store as this one; null for an exact repeat.</summary>
     internal object? FindDifference()
@@ -39,11 +83,15 @@ internal sealed class ChangeSet(DbContext context, bool ignoresTimes)
         var withdrawn = _states.FirstOrDefault(each => !IsSame(each.Key, each.Value)).Key;
 
         // Without copied values, this save may still be running, and its interceptors may add changes.
-        return _failedValues is null
+        return _values is null
             ? withdrawn
             : withdrawn
                 ?? states.Keys.FirstOrDefault(entity => !_states.ContainsKey(entity))
-                ?? _failedValues.Find(each => Differ(each.Values, ValuesOf(each.Entry))).Entry?.Entity;
+                ?? _values.FirstOrDefault(each => Differs(each.Value.Entry, each.Value.Values)).Key;
+
+        // A successful save has generated values since they were copied.
+        bool Differs(EntityEntry entry, Values values) =>
+            _mayHaveFailed ? Differ(values, ValuesOf(entry)) : Differ(StableOf(values), StableOf(ValuesOf(entry)));
 
         // An interceptor may have turned a deletion into an update.
         bool IsSame(object entity, EntityState before) =>
@@ -53,9 +101,33 @@ internal sealed class ChangeSet(DbContext context, bool ignoresTimes)
             && (now == before || (before, now) is (EntityState.Deleted, EntityState.Modified));
     }
 
-    /// <summary>Returns an entity of this save that is among the changed ones, and that was not reloaded.</summary>
-    internal object? FindRepeated(Dictionary<object, EntityState> changed) =>
-        _states.Keys.FirstOrDefault(entity => changed.ContainsKey(entity) && !_reloaded.Contains(entity));
+    /// <summary>Compares an entity of this save with its change in a later one.</summary>
+    internal Repeat Compare(EntityEntry entry, object other)
+    {
+        // Unrelated entities may share an owned instance, such as a constant.
+        if (other == session ? _reloaded.Contains(entry.Entity) : entry.Metadata.IsOwned())
+            return Repeat.None;
+        var (before, now) = (_states.GetValueOrDefault(entry.Entity), entry.State);
+
+        // Update finds the key that the database has generated for a rolled-back insert.
+        var isSame =
+            (before == now || (before, now) is (EntityState.Added, EntityState.Modified))
+            && (
+                _values?.GetValueOrDefault(entry.Entity).Values is { } values
+                    ? !Differ(StableOf(values), StableOf(ValuesOf(entry)))
+                    : now != EntityState.Modified
+            );
+        return !isSame ? (other == session ? Repeat.Entity : Repeat.None)
+            : now == EntityState.Added || IsRepeatedByStrategy(entry.Context) ? Repeat.Retry
+            : Repeat.Values;
+    }
+
+    /// <summary>True if the entity still shows this save's update, which a rollback has undone in the database.</summary>
+    internal bool IsStale(EntityEntry entry, object other) =>
+        other == session
+        && (_states.GetValueOrDefault(entry.Entity), entry.State) is (EntityState.Modified, EntityState.Unchanged)
+        && !_reloaded.Contains(entry.Entity)
+        && !_detached.Contains(entry.Entity);
 
     /// <summary>True if the context has stopped tracking all the entities that this save has stored.</summary>
     internal bool IsCleared() =>
@@ -65,14 +137,33 @@ internal sealed class ChangeSet(DbContext context, bool ignoresTimes)
     private static IEnumerable<EntityEntry> ChangesOf(DbContext context) =>
         context
             .ChangeTracker.Entries()
-            .Where(static each => each.State != EntityState.Unchanged && each.Metadata.Name != OutboxTable.Name);
+            .Where(static each => each.State != EntityState.Unchanged && each.Metadata.Name != OutboxTable.Name)
+            .DistinctBy(static each => each.Entity, ReferenceEqualityComparer.Instance); // owners may share an instance
 
-    internal static Dictionary<object, EntityState> StatesOf(DbContext context) =>
+    private static Dictionary<object, EntityState> StatesOf(DbContext context) =>
         ChangesOf(context)
-            .DistinctBy(static each => each.Entity, ReferenceEqualityComparer.Instance) // owners may share an instance
             .ToDictionary(static each => each.Entity, static each => each.State, ReferenceEqualityComparer.Instance);
 
-    private List<(IProperty Property, object? Value)> ValuesOf(EntityEntry entry) =>
+    private static bool IsTime(IProperty property) =>
+        (Nullable.GetUnderlyingType(property.ClrType) ?? property.ClrType) is var type
+        && (type == typeof(DateTime) || type == typeof(DateTimeOffset));
+
+    /// <summary>Leaves out the values that a save sets. Of a time, only its presence counts.</summary>
+    private static Values StableOf(Values values) =>
+        values.FindAll(static each =>
+            each.Property.ValueGenerated == ValueGenerated.Never
+            && !each.Property.IsForeignKey()
+            && !each.Property.IsShadowProperty()
+            && !(IsTime(each.Property) && each.Value is not null)
+        );
+
+    private bool IsRepeatedByStrategy(DbContext other) =>
+        _strategy is not null
+        && _strategy == ExecutionStrategy.Current
+        && other.Database.CurrentTransaction is { } transaction
+        && transaction.TransactionId != _transaction;
+
+    private Values ValuesOf(EntityEntry entry) =>
         [
             .. from each in Flatten(entry.Properties, entry.ComplexProperties, entry.ComplexCollections)
             where !IsStamp(each.Metadata)
@@ -98,17 +189,14 @@ internal sealed class ChangeSet(DbContext context, bool ignoresTimes)
     private bool IsStamp(IProperty property) =>
         (Nullable.GetUnderlyingType(property.ClrType) ?? property.ClrType) is var type
         && (
-            (ignoresTimes && (type == typeof(DateTime) || type == typeof(DateTimeOffset)))
+            (ignoresTimes && IsTime(property))
             || (
                 property.IsConcurrencyToken && (type == typeof(Guid) || property.ValueGenerated != ValueGenerated.Never)
             )
             || (property.IsConcurrencyToken && property.Name.Contains("Version", StringComparison.OrdinalIgnoreCase))
         );
 
-    private static bool Differ(
-        List<(IProperty Property, object? Value)> before,
-        List<(IProperty Property, object? Value)> after
-    ) =>
+    private static bool Differ(Values before, Values after) =>
         before.Count != after.Count
         || before
             .Zip(after)

@@ -1,3 +1,5 @@
+using System.Data;
+using System.Security.Cryptography;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
 using RaftLog.Client.Hosting.ExactlyOnce;
 using static Microsoft.EntityFrameworkCore.EF;
@@ -5,8 +7,8 @@ using static Microsoft.EntityFrameworkCore.EF;
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
 /// <summary>
-/// The table of unsent records (ADR 0045). Every statement of the relay commits by itself, so a paused relay holds no
-/// lock. The column names are a stored format.
+/// The table of unsent records (ADR 0045). Every write of the relay commits by itself, so a paused relay holds no
+/// row lock. The column names are a stored format.
 /// </summary>
 internal sealed class OutboxTable(DbContext context)
 {
@@ -118,8 +120,9 @@ internal sealed class OutboxTable(DbContext context)
     internal static bool HaveSameKey(Row a, Row b) =>
         TopicOf(a) == TopicOf(b) && ((byte[]?)a[Key]).AsSpan().SequenceEqual((byte[]?)b[Key]);
 
-    internal static bool HaveSameContent(Row a, Row b) =>
-        HaveSameKey(a, b) && ((byte[]?)a[Value]).AsSpan().SequenceEqual((byte[]?)b[Value]);
+    /// <summary>Returns a text that is equal for rows with the same topic, key and value.</summary>
+    internal static string ContentOf(Row row) =>
+        $"{TopicOf(row)} {Convert.ToBase64String((byte[]?)row[Key] ?? [])} {Convert.ToBase64String(SHA256.HashData((byte[]?)row[Value] ?? []))}";
 
     /// <summary>
     /// Reads the oldest records that are not held. There is no cursor, so a transaction that commits late is found.
@@ -222,7 +225,8 @@ internal sealed class OutboxTable(DbContext context)
 
     private async Task<List<OutboxRecord>> ReadAsync(IQueryable<Row> rows, long bytesMax, CancellationToken ct)
     {
-        var all = await Select(InOrder(rows).Take(RecordsMax), InlineBytesMax).ToListAsync(ct).ConfigureAwait(false);
+        var all = await ReadCommittedAsync(Select(InOrder(rows).Take(RecordsMax), InlineBytesMax), ct)
+            .ConfigureAwait(false);
         RecordIds.RestoreOrder(all);
 
         // The page may end within a statement's rows.
@@ -246,6 +250,17 @@ internal sealed class OutboxTable(DbContext context)
                 IsKeyHeld = each.IsKeyHeld,
             },
         ];
+    }
+
+    /// <summary>A pooled connection to MySQL or SQL Server may still have the level read uncommitted.</summary>
+    private async Task<List<OutboxRecord>> ReadCommittedAsync(IQueryable<OutboxRecord> query, CancellationToken ct)
+    {
+        if (!context.IsMySql() && !context.IsSqlServer())
+            return await query.ToListAsync(ct).ConfigureAwait(false);
+        var usual = context.IsMySql() ? IsolationLevel.RepeatableRead : IsolationLevel.ReadCommitted;
+        var transaction = await context.Database.BeginTransactionAsync(usual, ct).ConfigureAwait(false);
+        await using (transaction.ConfigureAwait(false))
+            return await query.ToListAsync(ct).ConfigureAwait(false);
     }
 
     private IQueryable<OutboxRecord> Select(IQueryable<Row> rows, int bytesMax)

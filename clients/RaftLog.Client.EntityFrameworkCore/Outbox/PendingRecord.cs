@@ -1,9 +1,17 @@
+using System.Transactions;
+
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
 /// <summary>A record in <see cref="PendingRecords"/>.</summary>
-internal sealed class PendingRecord(Row row)
+/// <param name="row">The tracked row.</param>
+/// <param name="session">Identifies the use of the context that has added it.</param>
+internal sealed class PendingRecord(Row row, object session)
 {
+    private bool _isSettled;
+
     internal Row Row => row;
+
+    internal object Session => session;
 
     /// <summary>The transaction in which the application has added the record; null for none.</summary>
     internal object? Transaction { get; set; }
@@ -13,6 +21,9 @@ internal sealed class PendingRecord(Row row)
 
     /// <summary>True if a hook or an interceptor has added the record during a save.</summary>
     internal bool IsCollected { get; set; }
+
+    /// <summary>True if repeated work may not add the record again, as for a domain event.</summary>
+    internal bool IsEvent { get; set; }
 
     internal bool PrecedesTransaction { get; set; }
 
@@ -30,6 +41,46 @@ internal sealed class PendingRecord(Row row)
     /// <summary>The transaction of the successful save, if this context can observe its commit.</summary>
     internal object? StoredIn { get; set; }
 
+    /// <summary>Null while its context has the record.</summary>
+    internal RecordLoss? Loss { get; set; }
+
+    /// <summary>True if the record has committed, or if its entities no longer need it.</summary>
+    internal bool IsSettled =>
+        _isSettled || (IsStored && StoredIn is TransactionInformation { Status: TransactionStatus.Committed });
+
     internal void Confirm(object? transaction) =>
         (Transaction, IsAttempted, IsRolledBack, IsStored) = (transaction, false, false, false);
+
+    internal void Join(ChangeSet save)
+    {
+        Saves.Add(save);
+        save.Add(this);
+    }
+
+    internal void Settle()
+    {
+        if (_isSettled)
+            return;
+        _isSettled = true;
+        Saves.ForEach(static each => each.OnSettled());
+    }
+
+    /// <summary>True if the record may not commit with a save in this session.</summary>
+    internal bool IsLostIn(object other) =>
+        !IsSettled
+        && (
+            Loss is not null
+            || (
+                other != session
+                && !(IsStored && StoredIn is TransactionInformation { Status: TransactionStatus.Active })
+            )
+        );
+
+    internal bool IsNeededBy(Repeat repeat) =>
+        repeat
+        >= (
+            Loss == RecordLoss.OutcomeUnknown ? Repeat.Retry
+            : IsEvent ? Repeat.Entity
+            : Repeat.Values
+        );
 }

@@ -38,8 +38,11 @@ internal sealed class PendingRecords(DbContext context)
     private readonly List<PendingRecord> _saved = [];
     private readonly DroppedRecords _dropped = new();
 
-    /// <summary>The saves since the last time that no record was uncommitted or dropped.</summary>
-    private readonly List<ChangeSet> _watched = [];
+    /// <summary>The records for whose lack the last save was rejected.</summary>
+    private List<PendingRecord> _missed = [];
+
+    /// <summary>Identifies this use of the context, which a pool hands out again.</summary>
+    private object _session = new();
     private Attempt? _attempt;
     private int _saves;
 
@@ -83,8 +86,9 @@ internal sealed class PendingRecords(DbContext context)
         if (_records is not [var first, ..] || !IsTracked(first))
             Prune();
         _dropped.OnAdded(row);
-        var record = new PendingRecord(row)
+        var record = new PendingRecord(row, _session)
         {
+            IsEvent = _overridesSave,
             Transaction = CurrentTransaction,
             FollowsSavepoint = CurrentTransaction?.Equals(_transactionWithSavepoint) == true,
         };
@@ -112,13 +116,13 @@ internal sealed class PendingRecords(DbContext context)
         _attempt = _records.Count == 0 ? null : NewSave() with { IsRetry = isRetry };
         foreach (var record in _records)
         {
-            (record.IsAttempted, record.IsStored) = (true, false);
-            record.Saves.Add(_attempt!.Changes!); // A save with records has changes.
+            (record.IsAttempted, record.IsStored, record.Loss) = (true, false, null);
+            record.Join(_attempt!.Changes!); // A save with records has changes.
         }
 
         // Only an asynchronous flow tells a repeat from a save that an interceptor starts.
         if (isAsync && _attempt is not null && Interceptors.HasForeign<ISaveChangesInterceptor>(context))
-            _attempt.Changes?.CopyValues();
+            _attempt.Changes?.CopyValues(mayHaveFailed: true);
         _hasCollected = false;
         MarkFlow();
 
@@ -132,11 +136,15 @@ internal sealed class PendingRecords(DbContext context)
     internal void EndCollection()
     {
         CollectAdded();
-        if (_records.Exists(static each => each.IsCollected))
+        if (CurrentTransaction is not null)
+            _attempt?.Changes?.CopyValues(mayHaveFailed: false);
+        else if (_records.Exists(static each => each.IsCollected))
             _attempt?.Changes?.Refresh();
         if (_records.Exists(static each => !each.IsAttempted))
             throw InDoubt(AddedSince);
-        _dropped.CheckSave(context);
+        var check = new RepeatCheck(context, _session, _records.Concat(_saved));
+        _missed = check.Missing;
+        check.Run();
         _hasCollected = true;
         if (_records.Count > 0 && context.Database.AutoTransactionBehavior == AutoTransactionBehavior.Never)
             (context.Database.AutoTransactionBehavior, _hasForcedTransaction) = (
@@ -149,8 +157,17 @@ internal sealed class PendingRecords(DbContext context)
     {
         (_saves, _hasCollected) = (_saves + 1, false);
         RestoreBehavior();
-        var transaction = Equals(CurrentTransaction, _ownTransaction) ? _ownTransaction : null;
-        _records.ForEach(each => (each.IsStored, each.StoredIn) = (true, transaction));
+        var transaction = CurrentTransaction;
+        var isOwn = Equals(transaction, _ownTransaction);
+        foreach (var record in _records)
+        {
+            (record.IsStored, record.StoredIn) = (true, isOwn ? transaction : null);
+            if (transaction is null)
+                record.Settle();
+            else if (!isOwn)
+                record.Loss = RecordLoss.OutcomeUnknown;
+        }
+
         Prune();
     }
 
@@ -161,7 +178,7 @@ internal sealed class PendingRecords(DbContext context)
         CollectAdded();
         if (_records.Count == 0)
             return;
-        _attempt?.Changes?.CopyValues();
+        _attempt?.Changes?.CopyValues(mayHaveFailed: true);
         PreventPartialCommit();
     }
 
@@ -204,6 +221,10 @@ internal sealed class PendingRecords(DbContext context)
     /// <summary>The records that remain may be saved later.</summary>
     internal void Committed(object transaction)
     {
+        foreach (
+            var record in _saved.Concat(_records).Where(each => each.IsStored && transaction.Equals(each.StoredIn))
+        )
+            record.Settle();
         _saved.RemoveAll(each => transaction.Equals(each.StoredIn));
         foreach (var record in _records)
         {
@@ -245,18 +266,20 @@ internal sealed class PendingRecords(DbContext context)
     {
         Prune();
         _attempt = null;
-        _dropped.Keep();
+        _missed.FindAll(static each => each.Loss == RecordLoss.Discarded).ForEach(static each => each.Settle());
         _records.ForEach(each => each.Confirm(CurrentTransaction));
     }
 
     internal void Discard()
     {
         Prune();
-        _dropped.Discard();
+        _dropped.Clear();
         foreach (var record in _records)
         {
             EntryOf(record).State = EntityState.Detached;
-            _dropped.Add(record.Row, SourcesOf(record), transaction: null);
+            record.Loss = RecordLoss.Discarded;
+            if (!record.IsEvent)
+                record.Settle();
         }
 
         _records.Clear();
@@ -275,9 +298,8 @@ internal sealed class PendingRecords(DbContext context)
         ];
         _records.Clear();
         _saved.Clear();
-        _watched.Clear();
         _dropped.Clear();
-        (_attempt, _hasCollected) = (null, false);
+        (_attempt, _hasCollected, _missed, _session) = (null, false, [], new());
         return rows;
     }
 
@@ -297,8 +319,14 @@ internal sealed class PendingRecords(DbContext context)
         transaction.Equals(record.Transaction)
         || (record.IsAttempted && _attempt is { IsSave: true } && transaction.Equals(_attempt.Transaction));
 
-    /// <summary>Returns the saves whose entities may have raised the record as a domain event.</summary>
-    private List<ChangeSet> SourcesOf(PendingRecord record) => record.IsCollected || _overridesSave ? record.Saves : [];
+    /// <param name="record">A record that was not saved, or whose save was rolled back.</param>
+    /// <param name="open">The open transaction to which it belongs; null for none.</param>
+    private void Drop(PendingRecord record, Guid? open)
+    {
+        (record.Loss, record.IsStored) = (RecordLoss.Dropped, false);
+        if (open is { } transaction)
+            _dropped.Add(record.Row, transaction);
+    }
 
     /// <summary>Adds the records of a synchronous save's interceptors, whose flow has no mark.</summary>
     private void CollectAdded() =>
@@ -309,7 +337,8 @@ internal sealed class PendingRecords(DbContext context)
     {
         _attempt = _attempt is { IsSave: true } ? _attempt : NewSave();
         (record.IsCollected, record.IsAttempted, record.Transaction) = (true, !_attempt.IsRetry, null);
-        record.Saves.Add(_attempt.Changes!); // It is a save.
+        record.IsEvent = true;
+        record.Join(_attempt.Changes!); // It is a save.
     }
 
     /// <summary>Handles the saved records that a rollback has removed.</summary>
@@ -331,7 +360,8 @@ internal sealed class PendingRecords(DbContext context)
             {
                 var open =
                     precedes(record) && Equals(CurrentTransaction, record.StoredIn) ? record.StoredIn as Guid? : null;
-                _dropped.Add(record.Row, precedes(record) ? record.Saves : SourcesOf(record), open);
+                record.IsEvent |= precedes(record);
+                Drop(record, open);
                 continue;
             }
 
@@ -371,7 +401,8 @@ internal sealed class PendingRecords(DbContext context)
             || IsWriting
         )
             return;
-        _watched.ForEach(each => each.OnWithdrawn(e.Entry));
+        foreach (var save in EntityHistory.Of(e.Entry.Entity))
+            save.OnWithdrawn(e.Entry, _session);
     }
 
     /// <summary>
@@ -386,25 +417,20 @@ internal sealed class PendingRecords(DbContext context)
                 return false;
             EntryOf(record).State = EntityState.Detached;
             if (!record.IsStored)
-                _dropped.Add(
-                    record.Row,
-                    SourcesOf(record),
-                    CurrentTransaction is Guid id && BelongsTo(record, id) ? id : null
-                );
+                Drop(record, CurrentTransaction is Guid id && BelongsTo(record, id) ? id : null);
             else if (record.StoredIn is not null)
                 _saved.Add(record);
             return true;
         });
         if (_saved is [var oldest, ..] && !oldest.StoredIn!.Equals(CurrentTransaction)) // It has a transaction.
         {
-            _saved.RemoveAll(static each => IsCommitted(each.StoredIn));
+            _saved.FindAll(static each => each.IsSettled).ForEach(static each => each.Settle());
+            _saved.RemoveAll(static each => each.IsSettled);
             Undo(each => HasRolledBack(each.StoredIn), static each => each.PrecedesTransaction);
         }
 
         if (!_records.Exists(static each => each.IsAttempted))
             _attempt = null;
-        if (_records.Count == 0 && _saved.Count == 0 && _dropped.IsEmpty)
-            _watched.Clear();
     }
 
     private InvalidOperationException InDoubt(string reason) =>
@@ -431,8 +457,7 @@ internal sealed class PendingRecords(DbContext context)
     {
         context.ChangeTracker.StateChanged -= OnStateChanged;
         context.ChangeTracker.StateChanged += OnStateChanged;
-        _watched.Add(new(context, ignoresTimes: _overridesSave));
-        return new(CurrentTransaction, _watched[^1]);
+        return new(CurrentTransaction, new ChangeSet(context, _session, ignoresTimes: _overridesSave).Refresh());
     }
 
     /// <param name="Transaction">The transaction in which it ran; null for none.</param>

@@ -37,49 +37,10 @@ internal sealed class UnsavedRecordsMonitor(IUpdateAdapterFactory adapters) : IR
 
     public void Dispose() => ResetState();
 
-    internal static void AddTo(DbContextOptionsBuilder options) =>
-        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(new Extension());
-
     /// <summary>Does nothing if the application supplies EF Core's internal service provider.</summary>
     internal static void Watch(DbContext context, PendingRecords records, Database database) =>
         context.GetInfrastructure().GetService<UnsavedRecordsMonitor>()?.Watch(records, database);
 
     private void Watch(PendingRecords records, Database database) =>
         _watched ??= (records, adapters.Create(), database);
-
-    private sealed class Extension : IDbContextOptionsExtension
-    {
-        public DbContextOptionsExtensionInfo Info => new ExtensionInfo(this);
-
-        /// <summary>A pool resets the services in their order, and the change tracker is one of them.</summary>
-        public void ApplyServices(IServiceCollection services) =>
-            services
-                .AddScoped<UnsavedRecordsMonitor>()
-                .Insert(
-                    0,
-                    ServiceDescriptor.Scoped<IResettableService, UnsavedRecordsMonitor>(static scope =>
-                        scope.GetRequiredService<UnsavedRecordsMonitor>()
-                    )
-                );
-
-        public void Validate(IDbContextOptions options)
-        {
-            // The extension has no options.
-        }
-    }
-
-    private sealed class ExtensionInfo(Extension extension) : DbContextOptionsExtensionInfo(extension)
-    {
-        public override bool IsDatabaseProvider => false;
-
-        public override string LogFragment => "";
-
-        public override int GetServiceProviderHashCode() => 0;
-
-        public override bool ShouldUseSameServiceProvider(DbContextOptionsExtensionInfo other) =>
-            other is ExtensionInfo;
-
-        public override void PopulateDebugInfo(IDictionary<string, string> debugInfo) =>
-            debugInfo["RaftLog:Outbox"] = "1";
-    }
 }

@@ -34,7 +34,7 @@ public class OverriddenSaveTests
 
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
 
-        Assert.Contains("KeepRecords()", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("would be saved without a record", failure.Message, StringComparison.Ordinal);
     }
 
     private sealed class OverridingShop(DbContextOptions<Shop> options) : Shop(options)

@@ -1,0 +1,17 @@
+namespace RaftLog.Client.EntityFrameworkCore.Outbox;
+
+/// <summary>The evidence that a save repeats an earlier save of an entity, from weak to strong.</summary>
+internal enum Repeat
+{
+    /// <summary>The entity was reloaded, or another context saves other values.</summary>
+    None,
+
+    /// <summary>The same context saves the entity with other values.</summary>
+    Entity,
+
+    /// <summary>The entity is saved again with the same values.</summary>
+    Values,
+
+    /// <summary>The same, as an insert or by the same execution strategy, so the earlier save has not committed.</summary>
+    Retry,
+}

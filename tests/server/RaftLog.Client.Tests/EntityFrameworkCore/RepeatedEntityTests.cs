@@ -1,0 +1,185 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using RaftLog.Client.Tests.EntityFrameworkCore.Model;
+
+namespace RaftLog.Client.Tests.EntityFrameworkCore;
+
+/// <summary>Retries that save an entity instance again, although its first attempt has taken its event.</summary>
+public class RepeatedEntityTests
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    /// <summary>A way in which the first attempt ends.</summary>
+    public enum Ending
+    {
+        Rollback,
+        RollbackOfForeignTransaction,
+        FailedSave,
+    }
+
+    [Theory]
+    [InlineData(Ending.Rollback, false)]
+    [InlineData(Ending.Rollback, true)]
+    [InlineData(Ending.RollbackOfForeignTransaction, false)]
+    [InlineData(Ending.RollbackOfForeignTransaction, true)]
+    [InlineData(Ending.FailedSave, false)]
+    [InlineData(Ending.FailedSave, true)]
+    public Task The_repeat_needs_the_record(Ending ending, bool usesNewContext) =>
+        RunAsync(["k:1"], async (first, second) =>
+        {
+            var (account, retry) = (await FailAsync(first, ending), usesNewContext ? second : first);
+            retry.ChangeTracker.Clear();
+            retry.Add(account);
+
+            var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => retry.SaveChangesAsync(Ct));
+
+            Assert.Contains("would be saved without a record", failure.Message, StringComparison.Ordinal);
+            await Faults.AddRecordAsync(retry, 1);
+            await retry.SaveChangesAsync(Ct);
+        });
+
+    [Theory]
+    [InlineData(Ending.Rollback)]
+    [InlineData(Ending.FailedSave)]
+    public Task Another_context_can_store_the_failure_instead(Ending ending) => RunAsync([], async (first, second) =>
+        {
+            var account = await FailAsync(first, ending);
+
+            account.Entries = "failed";
+            second.Add(account);
+
+            Assert.Equal(1, await second.SaveChangesAsync(Ct));
+        });
+
+    [Fact]
+    public Task A_record_is_not_repeated_without_the_update_that_was_rolled_back() => RunAsync([], async (shop, _) =>
+        {
+            var account = shop.Add(new Account { Id = 1 }).Entity;
+            await shop.SaveChangesAsync(Ct);
+            await PayAsync();
+
+            var failure = await Assert.ThrowsAsync<InvalidOperationException>(PayAsync);
+
+            Assert.Contains("is repeated without the update", failure.Message, StringComparison.Ordinal);
+
+            async Task PayAsync()
+            {
+                await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+                account.Entries = "paid";
+                await Faults.AddRecordAsync(shop, 1);
+                await shop.SaveChangesAsync(Ct);
+            }
+        });
+
+    [Fact]
+    public Task Unaccepted_changes_with_other_values_are_no_repeat() => RunAsync([], async (shop, _) =>
+        {
+            var account = shop.Add(new Account { Id = 1 }).Entity;
+            await Faults.AddRecordAsync(shop, 1);
+            await using (await shop.Database.BeginTransactionAsync(Ct))
+                await shop.SaveChangesAsync(acceptAllChangesOnSuccess: false, Ct);
+
+            account.Entries = "failed";
+            await using var other = await shop.Database.BeginTransactionAsync(Ct);
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
+        });
+
+    [Fact]
+    public Task A_foreign_transaction_that_commits_leaves_its_entities_free() =>
+        RunAsync(["k:1"], async (first, second) =>
+        {
+            var account = first.Add(new Account { Id = 1 }).Entity;
+            await first.Database.OpenConnectionAsync(Ct);
+            await using (var transaction = await first.Database.GetDbConnection().BeginTransactionAsync(Ct))
+            {
+                await first.Database.UseTransactionAsync(transaction, Ct);
+                await Faults.AddRecordAsync(first, 1);
+                await first.SaveChangesAsync(Ct);
+                await transaction.CommitAsync(Ct);
+            }
+
+            second.Update(account);
+
+            Assert.Equal(1, await second.SaveChangesAsync(Ct));
+        });
+
+    [Fact]
+    public async Task The_hook_follows_an_interceptor_that_was_added_after_the_outbox()
+    {
+        await using var scene = await Scene.StartAsync();
+        List<string> calls = [];
+        var host = await scene.StartInstanceAsync(
+            o =>
+                o.OnSaving = (_, _) =>
+                {
+                    calls.Add("hook");
+                    return default;
+                },
+            isPooled: false
+        );
+        await using var scope = host.Services.CreateAsyncScope();
+        var options = new DbContextOptionsBuilder<Shop>(
+            scope.ServiceProvider.GetRequiredService<DbContextOptions<Shop>>()
+        );
+        await using var shop = new Shop(options.AddInterceptors(new Dispatcher(calls)).Options);
+
+        await shop.SaveChangesAsync(Ct);
+
+        Assert.Equal(["interceptor", "hook"], calls);
+    }
+
+    /// <summary>Saves a new entity with a record that a unit of work has collected, and does not commit.</summary>
+    private static async Task<Account> FailAsync(Shop shop, Ending ending)
+    {
+        var account = shop.Add(new Account { Id = 1 }).Entity;
+        await shop.Database.OpenConnectionAsync(Ct);
+        await using IAsyncDisposable transaction =
+            ending == Ending.RollbackOfForeignTransaction
+                ? await shop.Database.GetDbConnection().BeginTransactionAsync(Ct)
+                : await shop.Database.BeginTransactionAsync(Ct);
+        await using var joined = await JoinAsync(transaction as System.Data.Common.DbTransaction);
+        await Faults.AddRecordAsync(shop, 1);
+        if (ending == Ending.FailedSave)
+            shop.Update(new Account { Id = 2 });
+        Assert.Equal(
+            ending == Ending.FailedSave,
+            await Record.ExceptionAsync(() => shop.SaveChangesAsync(Ct)) is not null
+        );
+        return account;
+
+        async Task<IAsyncDisposable?> JoinAsync(System.Data.Common.DbTransaction? foreign) =>
+            foreign is null ? null : await shop.Database.UseTransactionAsync(foreign, Ct);
+    }
+
+    private static async Task RunAsync(string[] published, Func<Shop, Shop, Task> work)
+    {
+        await using var scene = await Scene.StartAsync();
+        var writer = await scene.StartInstanceAsync(static o => o.RunsRelay = false);
+        await using (var first = writer.Services.CreateAsyncScope())
+        await using (var second = writer.Services.CreateAsyncScope())
+        {
+            var shop = first.ServiceProvider.GetRequiredService<Shop>();
+            await shop
+                .Database.CreateExecutionStrategy()
+                .ExecuteAsync(() => work(shop, second.ServiceProvider.GetRequiredService<Shop>()));
+        }
+
+        await scene.StartInstanceAsync();
+        Assert.Equal(published, await scene.ReadAsync("orders"));
+    }
+
+    private sealed class Dispatcher(List<string> calls) : SaveChangesInterceptor
+    {
+        public override ValueTask<InterceptionResult<int>> SavingChangesAsync(
+            DbContextEventData eventData,
+            InterceptionResult<int> result,
+            CancellationToken cancellationToken = default
+        )
+        {
+            calls.Add("interceptor");
+            return new(result);
+        }
+    }
+}
