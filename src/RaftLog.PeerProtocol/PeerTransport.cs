@@ -279,7 +279,7 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
 
     private Dictionary<int, PeerLink> Links => Volatile.Read(ref _links);
 
-    private IEnumerable<OutboundLane> Lanes => Links.Values.SelectMany(static link => link.Lanes);
+    internal IEnumerable<OutboundLane> Lanes => Links.Values.SelectMany(static link => link.Lanes);
 
     private PeerLink LinkTo(NodeId peer) =>
         Links.GetValueOrDefault(peer.Value) ?? throw new PeerCallException($"Node {peer} is not a known peer.");

@@ -7,7 +7,10 @@ namespace RaftLog.PeerProtocol;
 public readonly record struct PeerVersionRange(ushort Min, ushort Max)
 {
     /// <summary>The versions that this build supports.</summary>
-    public static readonly PeerVersionRange Supported = new(1, 1);
+    public static readonly PeerVersionRange Supported = new(1, 2);
+
+    /// <summary>The first version in which the dialler pings an idle connection only rarely.</summary>
+    internal const ushort RarePings = 2;
 
     /// <summary>
     /// Returns the highest version in both this range and <paramref name="other"/>; 0 if there is none.

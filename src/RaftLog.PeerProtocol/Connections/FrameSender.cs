@@ -52,6 +52,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     private long _controlMessages;
     private bool _isWriting;
     private bool _isClosed;
+    private bool _wasUsed;
     private bool _wasHalfFull;
     private bool _writeHasBeats;
 
@@ -193,7 +194,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     /// <summary>
     /// Queues a heartbeat. It replaces any heartbeat that is still queued, because only the newest counts.
     /// </summary>
-    internal bool TrySendHeartbeat(NodeHeartbeat heartbeat)
+    /// <param name="heartbeat">The heartbeat.</param>
+    /// <param name="ping">The number of a ping to send in the same write; null for none.</param>
+    internal bool TrySendHeartbeat(NodeHeartbeat heartbeat, ulong? ping = null)
     {
         bool isFirst;
         lock (_gate)
@@ -201,6 +204,8 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
             if (_isClosed)
                 return false;
             _heartbeat = heartbeat;
+            if (ping is { } number && ControlBytes < _limits.ControlBytesMax)
+                PeerFrameEncoder.WritePing(Control(), number);
             isFirst = BeginWriting();
         }
 
@@ -230,6 +235,16 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     internal void SendPing(ulong number) => SendControl(PeerFrameEncoder.WritePing, number);
 
     internal void SendPong(ulong number) => SendControl(PeerFrameEncoder.WritePong, number);
+
+    /// <summary>Returns true if anything but pings and pongs was queued since the last call.</summary>
+    internal bool TakeWasUsed()
+    {
+        lock (_gate)
+        {
+            (var wasUsed, _wasUsed) = (_wasUsed, false);
+            return wasUsed;
+        }
+    }
 
     internal void SendGoAway()
     {
@@ -268,7 +283,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
             if (_isClosed || ControlBytes >= _limits.ControlBytesMax)
                 return;
             encode(Control(), number);
-            isFirst = BeginWriting();
+            isFirst = BeginWriting(isUse: false);
         }
 
         if (isFirst)
@@ -341,8 +356,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem, IBatchedSend
     }
 
     /// <summary>Returns true if the caller must start the write loop.</summary>
-    private bool BeginWriting()
+    private bool BeginWriting(bool isUse = true)
     {
+        _wasUsed |= isUse;
         if (_isWriting)
             return false;
         _isWriting = true;

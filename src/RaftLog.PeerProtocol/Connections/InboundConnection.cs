@@ -108,8 +108,10 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         // On a slow link, the peer's pings wait behind a large frame for longer than its read timeout.
         if (!Interlocked.Exchange(ref _wasPinged, false) && _liveness.WasActive)
             _sender.SendPong(FrameSender.KeepAliveNumber);
-        if (_liveness.TickAndCheckTimeout(_context.IdleTicksMax))
-            Close($"read timeout: no data received for {_context.ReadTimeout.TotalMilliseconds:F0} ms");
+        var skipped = Handshake.Version >= PeerVersionRange.RarePings ? Liveness.SkippedPingsMax : 0;
+        var timeout = _context.ReadTimeout + (skipped * _context.Options.PingInterval);
+        if (_liveness.TickAndCheckTimeout(_context.IdleTicksMax + skipped))
+            Close($"read timeout: no data received for {timeout.TotalMilliseconds:F0} ms");
     }
 
     /// <summary>

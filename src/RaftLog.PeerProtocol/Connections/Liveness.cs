@@ -6,6 +6,9 @@ namespace RaftLog.PeerProtocol.Connections;
 /// </summary>
 internal sealed class Liveness
 {
+    /// <summary>The most ping intervals that an idle connection skips.</summary>
+    internal const int SkippedPingsMax = 20;
+
     private int _idleTicks;
 
     /// <summary>True if there was a sign of life since the last tick.</summary>

@@ -26,6 +26,9 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     private ulong _lastPing;
     private ulong _timedPing;
     private long _timedPingAt;
+    private int _skippedPings;
+    private bool _hadHeartbeat;
+    private bool _isPingDue;
     private volatile bool _isRetiring;
     private int _isClosed;
     private string? _reason;
@@ -60,10 +63,13 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     /// <summary>The reason for closing; null if the connection is open or was retired.</summary>
     internal string? Reason => _isRetiring ? null : _reason;
 
+    internal ulong PingsSent => Volatile.Read(ref _lastPing);
+
+    internal bool AwaitsPong => Volatile.Read(ref _timedPing) != 0;
+
     /// <summary>True if the timed ping has had no pong for half a ping interval.</summary>
     internal bool IsPongOverdue =>
-        Volatile.Read(ref _timedPing) != 0
-        && _context.Options.Time.GetElapsedTime(_timedPingAt) > _context.Options.PingInterval / 2;
+        AwaitsPong && _context.Options.Time.GetElapsedTime(_timedPingAt) > _context.Options.PingInterval / 2;
 
     /// <summary>Reads frames until the connection closes.</summary>
     internal async Task RunAsync()
@@ -102,8 +108,22 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     }
 
     /// <summary>Called once per ping interval. Checks the peer's liveness and sends a ping.</summary>
-    internal void Tick()
+    /// <param name="maySkip">True if another connection shows that the peer responds.</param>
+    internal void Tick(bool maySkip)
     {
+        var isIdle = !Sender.TakeWasUsed() && !AwaitsPong && !_isPingDue;
+        if (
+            maySkip
+            && isIdle
+            && Handshake.Version >= PeerVersionRange.RarePings
+            && _skippedPings++ < Liveness.SkippedPingsMax
+        )
+        {
+            _liveness.RecordActivity();
+            return;
+        }
+
+        _skippedPings = 0;
         if (_liveness.TickAndCheckTimeout(_context.IdleTicksMax))
         {
             Close($"read timeout: no data received for {_context.ReadTimeout.TotalMilliseconds:F0} ms");
@@ -112,7 +132,23 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
 
         if (_isRetiring && Calls.TryEnd())
             Close("replaced");
+
+        // The next heartbeat takes the ping along, which saves a system call at each end.
+        if (Interlocked.Exchange(ref _hadHeartbeat, false))
+        {
+            _isPingDue = true;
+            return;
+        }
+
+        _isPingDue = false;
         Sender.SendPing(TimePing());
+    }
+
+    internal bool TrySendHeartbeat(NodeHeartbeat heartbeat)
+    {
+        var ping = Interlocked.Exchange(ref _isPingDue, false) ? TimePing() : (ulong?)null;
+        Volatile.Write(ref _hadHeartbeat, true);
+        return Sender.TrySendHeartbeat(heartbeat, ping);
     }
 
     /// <summary>
@@ -191,7 +227,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     private ulong TimePing()
     {
         var number = Interlocked.Increment(ref _lastPing);
-        if (Volatile.Read(ref _timedPing) == 0)
+        if (!AwaitsPong)
         {
             _timedPingAt = _context.Options.Time.GetTimestamp();
             Volatile.Write(ref _timedPing, number);

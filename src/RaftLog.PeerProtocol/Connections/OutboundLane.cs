@@ -99,11 +99,11 @@ internal sealed class OutboundLane : IAsyncDisposable
 
     internal void Tick()
     {
-        Current?.Tick();
+        Current?.Tick(maySkip: Kind != LaneKind.Urgent && _link.Urgent.Current is { IsPongOverdue: false });
         lock (_gate)
         {
             foreach (var retired in _retiring)
-                retired.Tick();
+                retired.Tick(maySkip: false);
         }
     }
 

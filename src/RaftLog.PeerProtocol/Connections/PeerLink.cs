@@ -106,7 +106,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
     {
         _usesHeartbeatLane = !_usesHeartbeatLane;
         _failing = Array.Find(Lanes, static lane => lane is { Appends: not null, IsFailing: true });
-        if (CurrentHeartbeatLane.RaftConnection?.Sender.TrySendHeartbeat(heartbeat) != true)
+        if (CurrentHeartbeatLane.RaftConnection?.TrySendHeartbeat(heartbeat) != true)
             CountDropped(1);
     }
 

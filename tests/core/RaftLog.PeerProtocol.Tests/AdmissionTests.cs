@@ -29,7 +29,7 @@ public class AdmissionTests
                 {
                     SharedSecrets = static () => [Encoding.ASCII.GetBytes("some other secret")],
                 },
-                "version" => options with { Versions = new PeerVersionRange(2, 3) },
+                "version" => options with { Versions = new PeerVersionRange(3, 4) },
                 _ => options,
             }
         );

@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
+using RaftLog.PeerProtocol.Connections;
 using RaftLog.PeerProtocol.Tests.Support;
 
 namespace RaftLog.PeerProtocol.Tests;
@@ -300,6 +302,45 @@ public class LinkTests
         await a.UntilConnectedAsync();
     }
 
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(2, 1)]
+    [InlineData(1, 2)]
+    [InlineData(2, 2)]
+    public async Task Idle_connections_skip_pings_only_if_both_ends_can(ushort diallerMax, ushort acceptorMax)
+    {
+        const int Intervals = 3 * Liveness.SkippedPingsMax;
+        var time = new FakeTimeProvider();
+        await using var a = await TestPeer.StartAsync(1, configure: options => WithVersion(options, diallerMax));
+        await using var b = await TestPeer.StartAsync(2, configure: options => WithVersion(options, acceptorMax));
+        a.Introduce(b);
+        await a.UntilConnectedAsync();
+        var lanes = a.Transport.Lanes.ToList();
+
+        for (var i = 0; i < Intervals; i++)
+        {
+            time.Advance(a.Options.PingInterval);
+            await a.Pulse.UntilAsync(
+                () => lanes.TrueForAll(static lane => lane.Current is { AwaitsPong: false }),
+                "the pongs"
+            );
+        }
+
+        var pingsOfOtherLanes =
+            (diallerMax, acceptorMax) == (2, 2) ? Intervals / (Liveness.SkippedPingsMax + 1) : Intervals;
+        Assert.All(lanes, lane =>
+            Assert.Equal(lane.Kind == LaneKind.Urgent ? Intervals : pingsOfOtherLanes, (int?)lane.Current?.PingsSent)
+        );
+
+        PeerTransportOptions WithVersion(PeerTransportOptions options, ushort max) =>
+            options with
+            {
+                Versions = new(1, max),
+                Time = time,
+                SilenceMax = TimeSpan.FromSeconds(2),
+            };
+    }
+
     [Fact]
     public async Task A_lost_ping_makes_a_peer_backlogged_only_until_the_next_pong()
     {
@@ -507,7 +548,7 @@ public class LinkTests
         // Bytes are counted after the read or write, so a pong can precede both counts. The next pong triggers another
         // check.
         await a.Pulse.UntilAsync(
-            () => a.Status is { RoundTrip.Ticks: > 0, BytesReceived: > 0, BytesSent: > 0, Version: 1 },
+            () => a.Status is { RoundTrip.Ticks: > 0, BytesReceived: > 0, BytesSent: > 0, Version: 2 },
             "a pong, and the bytes that it took"
         );
     }
