@@ -24,7 +24,7 @@ internal sealed class GroupLag : Verb
                 ? [.. named.Distinct()]
                 : (await ClusterQueries.ListGroupsAsync(run, client.Admin)).ConvertAll(static group => group.GroupId);
         var lagReader = new GroupLagReader(run, client);
-        var found = await lagReader.ForEachAsync(groups, async group =>
+        var found = await ConcurrentQueries.ForEachAsync(run, groups, async group =>
         {
             try
             {

@@ -12,8 +12,6 @@ namespace RaftLog.Cli.Groups;
 /// </summary>
 internal sealed class GroupLagReader(Invocation run, RaftLogClient client, StatusReport? status = null)
 {
-    private const int ConcurrentQueriesMax = 16;
-
     private readonly ConcurrentDictionary<string, Lazy<Task<TopicOffsets?>>> _logs = new(StringComparer.Ordinal);
 
     /// <summary>False to leave the ages unknown, which saves a request for each group.</summary>
@@ -30,7 +28,7 @@ internal sealed class GroupLagReader(Invocation run, RaftLogClient client, Statu
     /// Reads the members and lag of many groups. A group that cannot be described has unknown values.
     /// </summary>
     internal Task<GroupProgress[]> SummarizeAsync(IReadOnlyList<GroupListing> groups) =>
-        ForEachAsync(groups, async listing =>
+        ConcurrentQueries.ForEachAsync(run, groups, async listing =>
         {
             var id = listing.GroupId;
             if (
@@ -47,19 +45,6 @@ internal sealed class GroupLagReader(Invocation run, RaftLogClient client, Statu
                 offsets is null ? [] : await LagOfAsync(group, offsets)
             );
         });
-
-    /// <summary>Runs a query for each item with limited concurrency, and returns the results in order.</summary>
-    internal async Task<TResult[]> ForEachAsync<T, TResult>(IReadOnlyList<T> items, Func<T, Task<TResult>> query)
-    {
-        var results = new TResult[items.Count];
-        var options = new ParallelOptions
-        {
-            MaxDegreeOfParallelism = ConcurrentQueriesMax,
-            CancellationToken = run.Token,
-        };
-        await Parallel.ForAsync(0, items.Count, options, async (i, _) => results[i] = await query(items[i]));
-        return results;
-    }
 
     /// <summary>Returns the offsets of a topic's partitions that have a leader; null if they are unknown.</summary>
     internal Task<TopicOffsets?> OffsetsOfAsync(string topic) =>

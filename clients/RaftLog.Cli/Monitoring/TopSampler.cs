@@ -48,7 +48,7 @@ internal sealed class TopSampler(Invocation run, TopicSelection selection)
         if (status?.StaleNotice is { } notice)
             notes.Add(notice);
         var reader = new GroupLagReader(run, client, status) { ReadsAges = false };
-        var topics = await reader.ForEachAsync(described, async topic =>
+        var topics = await ConcurrentQueries.ForEachAsync(run, described, async topic =>
         {
             var offsets = await reader.OffsetsOfAsync(topic.Name);
             return new TopSample.TopicEnd(

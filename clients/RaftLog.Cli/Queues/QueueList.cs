@@ -27,37 +27,40 @@ internal sealed class QueueList : Verb
         var admin = await run.ConnectAdminAsync();
         var unusedFor = run.Get(_unusedFor);
         var visibility = unusedFor is null ? ColumnVisibility.Wide : ColumnVisibility.Always;
-        List<Row> rows = [];
         var groups = await ClusterQueries.ListGroupsAsync(run, admin);
-        foreach (var group in groups.Where(static group => group.Type == "share"))
+        var rows = await ConcurrentQueries.ForEachAsync(
+            run,
+            groups.Where(static group => group.Type == "share").ToList(),
+            RowOfAsync
+        );
+        run.Output.List(
+            "QueueList",
+            [.. rows.OfType<Row>()],
+            unusedFor is null
+                ? "There are no share groups that you are authorized to describe."
+                : "No share group is known to have been unused for that long."
+        );
+
+        async Task<Row?> RowOfAsync(GroupListing group)
         {
             var described = await BestEffortQuery.RunAsync(run, $"group {group.GroupId}", ct =>
                 admin.DescribeGroupAsync(group.GroupId, ct)
             );
             if (unusedFor is not null && !(DateTimeOffset.UtcNow - described?.UnusedSince >= unusedFor))
-                continue;
+                return null;
             var offsets = await BestEffortQuery.RunAsync(run, $"the offsets of group {group.GroupId}", ct =>
                 ShareGroups.ListOffsetsAsync(run, admin, group.GroupId, ct)
             );
             var topics = offsets?.Keys.Select(static partition => partition.Topic).Distinct() ?? [];
-            rows.Add(
-                new Row
-                {
-                    { "group", group.GroupId },
-                    { "state", group.State },
-                    { "topics", Cell.List(topics) },
-                }.WithCounts([.. (offsets ?? []).Values])
-            );
-            await rows[^1].WithDeadLettersAsync(run, admin, group.GroupId);
-            rows[^1].Add("unusedSince", described?.UnusedSince, visibility);
+            var row = new Row
+            {
+                { "group", group.GroupId },
+                { "state", group.State },
+                { "topics", Cell.List(topics) },
+            }.WithCounts([.. (offsets ?? []).Values]);
+            await row.WithDeadLettersAsync(run, admin, group.GroupId);
+            row.Add("unusedSince", described?.UnusedSince, visibility);
+            return row;
         }
-
-        run.Output.List(
-            "QueueList",
-            rows,
-            unusedFor is null
-                ? "There are no share groups that you are authorized to describe."
-                : "No share group is known to have been unused for that long."
-        );
     }
 }
