@@ -10,7 +10,6 @@ namespace RaftLog.Server.Mirroring;
 internal static class Problems
 {
     internal const string OtherClusterCode = "otherCluster";
-    internal const string DivergedCode = "diverged";
     internal const string SchemaConflictCode = "schemaConflict";
     internal const string SchemaArchivedCode = "schemaArchived";
 
@@ -142,7 +141,7 @@ internal static class Problems
         Warning(
             "offsetsOnlyHere",
             "The source lacks copied offsets of the group, and may have lost them in an election. They are kept here.",
-            "If they are lost, read them here with 'raftlog group lag', and set them at the source with 'raftlog group seek'. If they were deleted at the source, run 'raftlog group delete' here."
+            "If they are lost, read them here with 'raftlog group lag', and set them at the source with 'raftlog group seek'. Where the source has lost records too, seek no further than its first lost offset. If they were deleted at the source, run 'raftlog group delete' here."
         );
 
     internal static MirrorProblem ShareGroupOnlyHere { get; } =
@@ -340,7 +339,7 @@ internal static class Problems
             $"Correct bootstrapServers in {MirrorSourceKeys.Name}, or promote the mirrored topics with --force."
         );
 
-    internal static MirrorProblem Diverged(string reason) => Error(DivergedCode, reason, CopyAgain);
+    internal static MirrorProblem Diverged(string reason) => Error("diverged", reason, CopyAgain);
 
     internal static MirrorProblem SourceBehind(string detail) =>
         Transient(

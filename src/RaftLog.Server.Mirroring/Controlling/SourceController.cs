@@ -149,10 +149,9 @@ internal sealed class SourceController(
             var topics = MirrorDecisions.TopicsToPromote(services.Cluster.Image, source.Name, []);
             var metadata = await _topics.ReadMetadataAsync(mirror, ct);
             var ends = await _topics.ReadOffsetsAsync(metadata, topics, [], SourceLeaders.Latest, ct);
-            return ends.Unknown.All(static each => each.Code != Problems.NoSourceLeader.Code)
+            return ends.Unknown.Count == 0
                 && !ends.Known.Any(end =>
-                    reports[end.Key] is var copy
-                    && (copy.Problem?.Code == Problems.DivergedCode || copy.EndOffset?.Value > end.Value)
+                    reports[end.Key] is var copy && (copy.Problem is not null || copy.EndOffset?.Value > end.Value)
                 );
         }
         catch (SourceException)

@@ -51,15 +51,20 @@ public sealed class StandbyTests
             Assert.Equal(("[]", Subjects), (await ListSubjectsAsync(primary), await ListSubjectsAsync(standby)));
         });
 
-    [Fact]
-    public Task A_rollback_of_the_primary_deletes_no_subject_of_the_records_that_it_has_lost() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_rollback_of_the_primary_deletes_no_subject_of_the_records_that_it_has_lost(bool losesTopic) =>
         SimulateAsync(async () =>
         {
             var (primary, standby) = await StartWithRegistryAsync();
-            await primary.Operator.CreateTopicAsync(Orders.Topic, partitions: 1, replicas: 1);
+            if (!losesTopic)
+                await primary.Operator.CreateTopicAsync(Orders.Topic, partitions: 1, replicas: 1);
             await primary.StopAsync(1);
             var copy = primary.DiskOf(1).Copy();
             await primary.StartAsync(1, WithRegistry);
+            if (losesTopic)
+                await primary.Operator.CreateTopicAsync(Orders.Topic, partitions: 1, replicas: 1);
             await primary.ProduceAsync(Orders.Topic);
             await RegisterAsync(primary, standby);
             await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(30));
