@@ -91,7 +91,10 @@ internal sealed class OffsetBranches(GroupContext context)
             var records = ListMoves(groupId, nowMs).ToList();
             if (context.TryFind(groupId, out var group))
             {
-                var removes = _hasStaleMembers || records.Exists(each => group.IsSubscribedTo(each.Topic));
+                // In the consumer protocol, a topic's deletion can change the subscription during a batch.
+                var removes =
+                    _hasStaleMembers
+                    || records.Exists(each => group.Type == GroupType.Consumer || group.IsSubscribedTo(each.Topic));
                 records.AddRange([.. ListUncommitted(group, records, removes, nowMs)]);
 
                 // The members' records come first, because a large decision can span batches.

@@ -39,8 +39,10 @@ internal sealed class OffsetFence(GroupContext context)
 
     internal void Replay(OffsetRecord record)
     {
-        if (record.Committed is { IsFenced: true })
-            _groups.TryAdd(record.GroupId, new());
+        if (record.Committed is not { IsFenced: true } committed)
+            return;
+        _groups.TryAdd(record.GroupId, new());
+        _groups[record.GroupId].FencedAtMs = committed.CommittedAtMs;
     }
 
     /// <summary>
@@ -113,7 +115,12 @@ internal sealed class OffsetFence(GroupContext context)
         long nowMs
     )
     {
-        if (!_groups.TryGetValue(key.GroupId, out var group) || FindFenced(key) is not { } stored)
+        if (!_groups.TryGetValue(key.GroupId, out var group))
+            return (ErrorCode.None, false);
+
+        if (MayHoldOldBatch(group, key, commit, memberId, nowMs))
+            return Reject(caller, key, ErrorCode.UnknownMemberId);
+        if (FindFenced(key) is not { } stored)
             return (ErrorCode.None, false);
         var isMember = memberId is not null;
         var knowsBranch = isMember || KnowsBranch(caller, group, key, commit.CommittedLeaderEpoch, isTransactional);
@@ -126,7 +133,7 @@ internal sealed class OffsetFence(GroupContext context)
                 return (ErrorCode.CoordinatorLoadInProgress, true);
 
             // UNKNOWN_MEMBER_ID makes a producer abort its transaction, but would make a member rejoin at every commit.
-            return position <= end && !MayHoldOldBatch(key, commit, memberId, nowMs)
+            return position <= end
                 ? (ErrorCode.None, false)
                 : Reject(caller, key, isTransactional ? ErrorCode.UnknownMemberId : ErrorCode.OffsetOutOfRange);
         }
@@ -143,10 +150,20 @@ internal sealed class OffsetFence(GroupContext context)
     /// Java's client of the consumer protocol rejoins with its old id during a batch, and fetches its offsets only in
     /// the next poll. An application that seeks never fetches them, so the poll's time limit ends the wait.
     /// </summary>
-    private bool MayHoldOldBatch(OffsetKey key, OffsetCommitRequest.Partition commit, string? memberId, long nowMs) =>
+    /// <remarks>Another member may have lifted the fence by then.</remarks>
+    private bool MayHoldOldBatch(
+        FencedGroup group,
+        OffsetKey key,
+        OffsetCommitRequest.Partition commit,
+        string? memberId,
+        long nowMs
+    ) =>
         memberId is not null
         && context.Find<ConsumerGroup>(key.GroupId)?.Find(memberId) is { Metadata: var member }
         && nowMs - member.RejoinedAtMs < member.RebalanceTimeoutMs
+        && context.Offsets.Find(key.GroupId, key.Topic, key.Partition) is { } stored
+        && commit.CommittedOffset > stored.Position
+        && (stored.IsFenced || member.RejoinedAtMs - group.FencedAtMs < member.RebalanceTimeoutMs)
         && !(commit.CommittedLeaderEpoch >= ElectedEpochOf(key));
 
     /// <summary>True if a client that commits without a generation has seen the group since the branch.</summary>
@@ -190,6 +207,9 @@ internal sealed class OffsetFence(GroupContext context)
     {
         /// <summary>False if the offsets were moved in an earlier term, whose readers are unknown.</summary>
         internal bool IsMovedInThisTerm { get; init; }
+
+        /// <summary>The commit time of the latest fenced offset.</summary>
+        internal long FencedAtMs { get; set; }
 
         internal HashSet<string> RejectedMembers { get; } = [];
 

@@ -65,9 +65,9 @@ public sealed class OffsetBranchTests
         Assert.Equal(ErrorCode.UnknownMemberId, _bench.Beat("a", 1).ErrorCode);
         var epoch = _bench.JoinConsumer("a").MemberEpoch;
         Assert.Equal(ErrorCode.None, _bench.Commit(10, "a", epoch, version: 9));
-        Assert.Equal(expected, _bench.Commit(20, "a", epoch, version: 9, producerId: producerId));
+        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(20, "a", epoch, version: 9, producerId: producerId));
         _bench.Failover();
-        Assert.Equal(expected, _bench.Commit(20, "a", epoch, version: 9, producerId: producerId));
+        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(20, "a", epoch, version: 9, producerId: producerId));
         _bench.FetchOne();
         _bench.Failover();
 
@@ -92,6 +92,31 @@ public sealed class OffsetBranchTests
 
         Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(4, producerId: 7));
         Assert.Equal(hasRejoined ? ErrorCode.None : ErrorCode.UnknownMemberId, _bench.Commit(10, producerId: 7));
+    }
+
+    [Fact]
+    public void Another_members_commit_does_not_let_a_rejoined_member_commit_its_old_batch()
+    {
+        _bench.JoinConsumer("a");
+        _bench.Commit(20, "a", generation: 1, version: 9);
+        Learn(Elected);
+        Assert.Equal(ErrorCode.None, _bench.Commit(12, "b", _bench.JoinConsumer("b").MemberEpoch, version: 9));
+
+        _bench.Beat("a", 1);
+        var epoch = _bench.JoinConsumer("a").MemberEpoch;
+
+        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(25, "a", epoch, version: 9));
+    }
+
+    [Fact]
+    public void A_member_whose_subscription_has_lost_the_topic_is_removed_too()
+    {
+        var epoch = _bench.JoinConsumer("a", pattern: "deleted.*").MemberEpoch;
+        _bench.Commit(20, "a", epoch, version: 9);
+
+        Learn(Elected);
+
+        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(25, "a", epoch, version: 9));
     }
 
     [Fact]
