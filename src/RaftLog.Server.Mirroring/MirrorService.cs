@@ -53,13 +53,7 @@ internal sealed class MirrorService : IAsyncDisposable
             var password = SecretFileChecks.OpenRegistryFiles(configured, path, services.Logger);
             var schemas = configured.SchemaRegistry.Url is null
                 ? null
-                : new SchemaFollower(
-                    configured.Name,
-                    configured.SchemaRegistry,
-                    password,
-                    ct => _controllers[configured.Name].HasCopiedRecordsAsync(ct),
-                    services
-                );
+                : new SchemaFollower(configured.Name, configured.SchemaRegistry, password, services);
             var source = _sources[configured.Name] = new SourceCluster(configured.Name, options, watch);
             _copiers[source.Name] = new SourceCopier(source, memory, services);
             _controllers[source.Name] = new SourceController(source, schemas, _calls, _offsets, services);

@@ -15,7 +15,7 @@ internal static class Problems
 
     /// <summary>Every advice to delete a topic uses this text, because the topic may be the last copy.</summary>
     private const string SaveAndDelete =
-        "save the records that the source lacks with 'raftlog topic copy', and then delete the topic in this cluster";
+        "save the records that the source lacks with 'raftlog topic copy', note its groups' offsets with 'raftlog group lag', and then delete the topic in this cluster";
 
     private const string CopyAgain =
         $"The copied records are kept. To use them, run 'raftlog mirror promote' with --topics and --force. That also ends an open transaction, which blocks every reader. To copy the topic again, {SaveAndDelete}. A promotion excludes the topic, so then repeat 'raftlog mirror start' with the earlier --exclude, or with --exclude ''.";
@@ -201,6 +201,13 @@ internal static class Problems
             "Let that user read all subjects, unless no mirrored topic uses those schemas."
         );
 
+    internal static MirrorProblem SchemasOnlyHere(string detail) =>
+        Warning(
+            "schemasOnlyHere",
+            $"{detail} The source may have lost them, so they are kept here.",
+            "If they are lost, copy them back with 'raftlog schema import'. If they were deleted at the source, stop the mirror, delete them here, and start it again."
+        );
+
     internal static MirrorProblem SubjectMoved { get; } =
         Warning(
             "subjectMoved",
@@ -340,6 +347,17 @@ internal static class Problems
         );
 
     internal static MirrorProblem Diverged(string reason) => Error("diverged", reason, CopyAgain);
+
+    /// <summary>True for a problem of partitions whose copied records the source may lack.</summary>
+    internal static bool IsLossAtSource(MirrorProblem problem) =>
+        problem.Code is "deleted" or "recreated" or "diverged" or "sourceBehind";
+
+    internal static MirrorProblem RetentionDisabled(string earlier) =>
+        Warning(
+            "retentionDisabled",
+            $"The topic may be the last copy of records that the source has lost, so the promotion disables its retention. It had {earlier}.",
+            "Once the old records are processed or saved, set the retention again with 'raftlog topic config set'."
+        );
 
     internal static MirrorProblem SourceBehind(string detail) =>
         Transient(

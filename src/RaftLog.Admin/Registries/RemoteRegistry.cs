@@ -109,16 +109,16 @@ internal abstract class RemoteRegistry
         }
     }
 
-    /// <summary>Returns the id of the registry's Kafka cluster; null if it reports none.</summary>
-    internal async Task<string?> ReadClusterIdAsync()
+    internal async Task<RegistryIdentity> ReadIdentityAsync()
     {
         var json = await TryGetOptionalAsync("v1/metadata/id", JsonValueKind.Object);
+        var history = json?.TryGetProperty("history", out var text) == true ? text.ToString() : null;
         foreach (var name in (string[])["scope", "clusters", "kafka-cluster"])
             json =
                 json is { ValueKind: JsonValueKind.Object } owner && owner.TryGetProperty(name, out var member)
                     ? member
                     : null;
-        return json?.ToString();
+        return new(json?.ToString(), history);
     }
 
     internal Task<List<string>> SubjectsAsync(bool withDeleted) =>

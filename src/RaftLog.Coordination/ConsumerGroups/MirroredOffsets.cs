@@ -89,7 +89,7 @@ internal static class MirroredOffsets
             where !HasHadMembers(context, groupId)
             let copied = context
                 .Offsets.Unsorted(groupId)
-                .Where(static each => each.Committed.IsMirrored)
+                .Where(each => each.Committed.IsMirrored && !context.DeletedTopics.Contains(each.Committed.TopicId))
                 .Select(static each => new TopicPartition(each.Topic, each.Partition))
                 .ToList()
             where copied.Count > 0

@@ -89,6 +89,31 @@ public static class MirroredSchemas
             true
         );
 
+    /// <summary>Guards the decision for a source that may have lost schemas instead of deleting them.</summary>
+    /// <exception cref="RegistryException">The decision soft-deletes a version, or drops a config.</exception>
+    public static SchemaDecision<bool> RejectRemovals(SchemaImage image, SchemaDecision<bool> decision)
+    {
+        var removed = decision
+            .Records.Select(record =>
+                record switch
+                {
+                    SchemaVersionRecord(var key, { Deleted: true }) when image.Find(key) is { Deleted: false } =>
+                        $"{key}",
+                    SubjectSettingsRecord("", null) => "the global config",
+                    SubjectSettingsRecord(var subject, null) => $"the config of subject '{subject}'",
+                    _ => null,
+                }
+            )
+            .OfType<string>()
+            .ToList();
+        return removed is [var first, .. var others]
+            ? throw new RegistryException(
+                RegistryError.SubjectNotSoftDeleted,
+                $"The source lacks copied versions or configs: {first}{(others.Count > 0 ? $", and {others.Count} more" : "")}."
+            )
+            : decision;
+    }
+
     /// <summary>
     /// Returns the records that store the schema under its id; null if its references must be read again.
     /// </summary>

@@ -110,6 +110,10 @@ internal sealed class Checkpoints(string mirror, ICheckpointSource source, IChec
         );
     }
 
+    /// <summary>The offsets of such a copy say nothing about the source's records.</summary>
+    private static bool HasOtherHistory(MirrorPartition copy) =>
+        copy.State == MirrorCondition.Failed || (copy.Problem is { } problem && Problems.IsLossAtSource(problem));
+
     /// <summary>A partition that the source has deleted has no output to wait for.</summary>
     private static IEnumerable<string> UnreadableOf(SourceEnds ends) =>
         ends.Unknown.Where(static each => each.Code != Problems.Deleted.Code).SelectMany(static each => each.Resources);
@@ -159,8 +163,7 @@ internal sealed class Checkpoints(string mirror, ICheckpointSource source, IChec
             let copy = reports[end.Key]
             where IsAwaited(end.Key.Topic)
             where image.TopicsByName.GetValueOrDefault(end.Key.Topic)?.Mirror is not { PromotedAtMs: not 0 }
-            let isCopied = end.Value == 0
-                || (copy.State != MirrorCondition.Failed && copy.LastStableOffset?.Value >= end.Value)
+            let isCopied = end.Value == 0 || (!HasOtherHistory(copy) && copy.LastStableOffset?.Value >= end.Value)
             select (end.Key.ToString(), isCopied ? checkpoint.ReadAtMs + 1 : 0),
         ]);
         _awaited = outputs.FindBehind(checkpoint.ReadAtMs);

@@ -89,19 +89,25 @@ internal sealed class MirrorController(
             : sources.TryGetValue(name, out var source) ? await source.VerifyAsync(mirror, promotion, ct)
             : new Promotion.Sample([], [], [], [NotConfigured(name)]);
         var isApplied = !promotion.DryRun && (promotion.Force || !Problems.HasErrors(sample.Problems));
+        var topics = MirrorDecisions.TopicsToPromote(services.Cluster.Image, name, patterns);
+        var lastCopies = new LastCopies(promotion.Force ? topics : [], sample.Problems);
+        sample.Problems.AddRange(lastCopies.Warnings);
         if (isApplied)
         {
-            var topics = MirrorDecisions.TopicsToPromote(services.Cluster.Image, name, patterns);
             sample.Problems.AddRange(await RaiseOffsetsAsync(name, topics, promotion.Force, ct));
+            var verified = promotion.Force ? null : sample.Topics;
             var result = await services.Cluster.DecideAsync(
                 machine =>
-                    MirrorDecisions.Promote(
+                {
+                    var (records, result) = MirrorDecisions.Promote(
                         machine.Image,
                         name,
                         patterns,
-                        promotion.Force ? null : sample.Topics,
+                        verified,
                         services.NowMs
-                    ),
+                    );
+                    return new Decision<MetadataResult>([.. lastCopies.RecordsFor(machine.Image), .. records], result);
+                },
                 ct
             );
             isApplied = result.Succeeded;

@@ -136,30 +136,6 @@ internal sealed class SourceController(
         }
     }
 
-    /// <summary>
-    /// True if the source has lost no copied records. The ends are compared, because a leader here notices that later.
-    /// </summary>
-    internal async Task<bool> HasCopiedRecordsAsync(CancellationToken ct)
-    {
-        if (services.Cluster.Image.Mirrors.GetValueOrDefault(source.Name) is not { } mirror)
-            return false;
-        try
-        {
-            var reports = await calls.GatherAsync(ct);
-            var topics = MirrorDecisions.TopicsToPromote(services.Cluster.Image, source.Name, []);
-            var metadata = await _topics.ReadMetadataAsync(mirror, ct);
-            var ends = await _topics.ReadOffsetsAsync(metadata, topics, [], SourceLeaders.Latest, ct);
-            return ends.Unknown.Count == 0
-                && !ends.Known.Any(end =>
-                    reports[end.Key] is var copy && (copy.Problem is not null || copy.EndOffset?.Value > end.Value)
-                );
-        }
-        catch (SourceException)
-        {
-            return false;
-        }
-    }
-
     public void Dispose()
     {
         _turn.Dispose();
@@ -224,6 +200,7 @@ internal sealed class SourceController(
         }
         catch (SourceException)
         {
+            follower.OnSourceOutage();
             return Interval; // The rounds report it.
         }
 

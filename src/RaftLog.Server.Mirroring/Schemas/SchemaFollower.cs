@@ -16,14 +16,10 @@ internal sealed record SchemaProgress(long? CopiedAtMs, List<MirrorProblem> Prob
 /// Copies the schemas of a source's registry while this broker controls its mirror. A pass reads only the subjects that
 /// have new ids. It scans all subjects if it cannot tell which those are, or if the last scan is old. Thread-safe.
 /// </summary>
-/// <param name="hasCopiedRecords">
-/// Returns true if the source still has the copied records. Otherwise it may have lost their schemas too.
-/// </param>
 internal sealed class SchemaFollower(
     string mirror,
     MirrorSourceRegistryOptions options,
     ReloadedSecret? password,
-    Func<CancellationToken, Task<bool>> hasCopiedRecords,
     MirrorServices services
 ) : IDisposable
 {
@@ -41,6 +37,7 @@ internal sealed class SchemaFollower(
 
     private readonly SemaphoreSlim _turn = new(1);
     private volatile SchemaProgress _progress = new(null, []);
+    private bool _hadOutage;
     private Cache? _cache;
 
     internal SchemaProgress Progress => _progress;
@@ -55,6 +52,9 @@ internal sealed class SchemaFollower(
     /// </summary>
     internal void Reset() => (_cache, _progress) = (null, new(null, []));
 
+    /// <summary>A registry that reports no history may return with fewer schemas.</summary>
+    internal void OnSourceOutage() => Volatile.Write(ref _hadOutage, true);
+
     /// <summary>Runs a pass, and returns its problems.</summary>
     /// <param name="scans">True to scan even if the source seems unchanged.</param>
     /// <param name="ct">Cancels the pass.</param>
@@ -64,7 +64,7 @@ internal sealed class SchemaFollower(
         try
         {
             var startedMs = services.NowMs;
-            var problems = await TryAsync(source => CopyAsync(source, scans, ct), ct);
+            var problems = await TryAsync((source, identity) => CopyAsync(source, identity, scans, ct), ct);
             _progress = new(Problems.HasErrors(problems) ? _progress.CopiedAtMs : startedMs, problems);
             return problems;
         }
@@ -77,16 +77,12 @@ internal sealed class SchemaFollower(
     /// <summary>Returns the problems that a pass would find, and changes nothing.</summary>
     internal Task<List<MirrorProblem>> PreviewAsync(CancellationToken ct) =>
         TryAsync(
-            async source =>
+            async (source, _) =>
             {
                 var contents = await RegistryContents.ReadAsync(source, IsExcluded, []);
                 return
                 [
-                    .. await new SchemaWriter(mirror, new InMemoryRegistry().SendAsync).WriteAsync(
-                        contents,
-                        mayRemove: null,
-                        ct
-                    ),
+                    .. await new SchemaWriter(mirror, new InMemoryRegistry().SendAsync).WriteAsync(contents, ct),
                     .. await new SchemaWriter(mirror, SendAsync).FindConflictsAsync(contents, ct),
                     .. await FindWarningsAsync(source, contents),
                 ];
@@ -137,19 +133,21 @@ internal sealed class SchemaFollower(
     private bool IsExcluded(string subject) => NamePatterns.AnyMatches(options.ExcludedSubjects, subject);
 
     private async Task<List<MirrorProblem>> TryAsync(
-        Func<SourceRegistry, Task<List<MirrorProblem>>> pass,
+        Func<SourceRegistry, RegistryIdentity, Task<List<MirrorProblem>>> pass,
         CancellationToken ct
     )
     {
         try
         {
             using var source = new SourceRegistry(options, password, services, ct);
-            return await source.ReadClusterIdAsync() == services.Cluster.ClusterId
+            var identity = await source.ReadIdentityAsync();
+            return identity.ClusterId == services.Cluster.ClusterId
                 ? [Problems.RegistryUnreadable("schemaRegistry.url leads to this cluster's own registry.")]
-                : await pass(source);
+                : await pass(source, identity);
         }
         catch (SourceRegistryException e)
         {
+            OnSourceOutage();
             return [Problems.RegistryUnreadable(e.Message)];
         }
         catch (RegistryException e)
@@ -158,7 +156,12 @@ internal sealed class SchemaFollower(
         }
     }
 
-    private async Task<List<MirrorProblem>> CopyAsync(SourceRegistry source, bool scans, CancellationToken ct)
+    private async Task<List<MirrorProblem>> CopyAsync(
+        SourceRegistry source,
+        RegistryIdentity identity,
+        bool scans,
+        CancellationToken ct
+    )
     {
         var (startedMs, history) = (services.NowMs, SchemaDecisions.HistoryOf(services.Cluster.Image));
         if (
@@ -167,6 +170,15 @@ internal sealed class SchemaFollower(
             || Math.Abs(startedMs - cache.CreatedAtMs) > CacheLifetimeMs
         )
             _cache = cache = new(new(mirror, SendAsync), history, startedMs);
+        if (Interlocked.Exchange(ref _hadOutage, false) || cache.SourceHistory != identity.History)
+        {
+            cache.Writer.Distrust();
+            (cache.SourceHistory, cache.NextScanMs, cache.Writer.IsSourceIntact) = (
+                identity.History,
+                0,
+                identity.History == ""
+            );
+        }
 
         // A registry that does not report its highest id is scanned in every pass. Most have the id 1.
         var maxId = await source.MaxIdAsync(cache.Contents?.Ids.DefaultIfEmpty().Max() ?? 1);
@@ -179,7 +191,9 @@ internal sealed class SchemaFollower(
             return [.. cache.Problems, .. cache.Warnings];
         var earlier = changed is null ? null : cache.Contents;
         var contents = await RegistryContents.ReadAsync(source, IsExcluded, [], earlier, changed, scans);
-        cache.Problems = await cache.Writer.WriteAsync(contents, new(() => hasCopiedRecords(ct)), ct);
+        if (await source.ReadIdentityAsync() != identity)
+            return await CopyAsync(source, await source.ReadIdentityAsync(), scans, ct);
+        cache.Problems = await cache.Writer.WriteAsync(contents, ct);
         if (scans)
         {
             cache.Warnings = await FindWarningsAsync(source, contents);
@@ -205,6 +219,8 @@ internal sealed class SchemaFollower(
     /// <summary>The results of the earlier passes. It is dropped if this registry may have lost schemas.</summary>
     private sealed record Cache(SchemaWriter Writer, string? History, long CreatedAtMs)
     {
+        internal string? SourceHistory { get; set; }
+
         internal RegistryContents? Contents { get; set; }
 
         internal List<MirrorProblem> Problems { get; set; } = [];

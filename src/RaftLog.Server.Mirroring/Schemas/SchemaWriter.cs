@@ -15,18 +15,21 @@ namespace RaftLog.Server.Mirroring.Schemas;
 /// <param name="send">Executes a request, and throws <see cref="RegistryException"/> if it fails.</param>
 internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, CancellationToken, Task> send)
 {
+    /// <summary>The targets that have equalled the source's since it may last have lost schemas.</summary>
+    private readonly HashSet<string> _inSync = [];
     private HashSet<string> _completed = [];
 
+    /// <summary>
+    /// False if the source may ever have lost schemas. Then only a target that was in sync loses versions or its config.
+    /// </summary>
+    internal bool IsSourceIntact { get; set; }
+
+    /// <summary>Call if the source may have lost schemas. The next contents must be read in full.</summary>
+    internal void Distrust() => _inSync.Clear();
+
     /// <summary>Returns the problems of the subjects. A problem keeps no other version from being stored.</summary>
-    /// <param name="contents">The source's registry.</param>
-    /// <param name="mayRemove">Returns false if versions and configs that the source lacks must stay.</param>
-    /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="RegistryException">The registry is unavailable.</exception>
-    internal async Task<List<MirrorProblem>> WriteAsync(
-        RegistryContents contents,
-        Lazy<Task<bool>>? mayRemove,
-        CancellationToken ct
-    )
+    internal async Task<List<MirrorProblem>> WriteAsync(RegistryContents contents, CancellationToken ct)
     {
         var (problems, stored, wanted) = (
             new List<MirrorProblem>(),
@@ -50,8 +53,9 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
             var failed = problems.SelectMany(static each => each.Resources).ToList();
             foreach (var (subject, request) in ListReplacements(contents, failed))
             {
-                if (mayRemove is null || _completed.Contains(KeyOf(request)) || await mayRemove.Value)
-                    await TrySendAsync(subject, request);
+                var keeps = !IsSourceIntact && !_inSync.Contains(request.Target);
+                if (await TrySendAsync(subject, request, keeps))
+                    _inSync.Add(request.Target);
             }
         }
         finally
@@ -62,9 +66,10 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
 
         return problems;
 
-        async Task<bool> TrySendAsync(string subject, RegistryRequest request)
+        async Task<bool> TrySendAsync(string subject, RegistryRequest request, bool keeps = false)
         {
-            var key = KeyOf(request);
+            var key = $"{request.Target} {Convert.ToBase64String(SHA256.HashData(request.Body ?? []))}";
+            request = keeps ? new(request.Method, $"{request.Target}?keeps=true", Sender: null, request.Body) : request;
             if (!_completed.Contains(key) && await FindProblemAsync(request, ct) is { } problem)
             {
                 problems.Add(subject.Length == 0 ? problem : problem.For(subject));
@@ -92,9 +97,6 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
 
         return conflicts;
     }
-
-    private static string KeyOf(RegistryRequest request) =>
-        $"{request.Target} {Convert.ToBase64String(SHA256.HashData(request.Body ?? []))}";
 
     /// <summary>Returns the requests that replace the list of subjects, and each subject's versions and config.</summary>
     private IEnumerable<(string Subject, RegistryRequest Request)> ListReplacements(
@@ -136,6 +138,10 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
         catch (RegistryException e) when (e.Error is RegistryError.OperationNotPermitted)
         {
             return Problems.SchemaConflict(e.Message);
+        }
+        catch (RegistryException e) when (e.Error is RegistryError.SubjectNotSoftDeleted)
+        {
+            return Problems.SchemasOnlyHere(e.Message);
         }
         catch (RegistryException e) when (e.Error is RegistryError.IncompatibleSchema)
         {

@@ -35,7 +35,11 @@ internal static class MirrorRoutes
         var config = SettingsResource.ReadConfig(body);
         if (!call.HasMoved(call.Subject))
             await call.Store.DecideAsync(image =>
-                MirroredSchemas.Follow(image, call.Subject, config, body.Versions ?? [], call.Mirror ?? "")
+                Guard(
+                    call,
+                    image,
+                    MirroredSchemas.Follow(image, call.Subject, config, body.Versions ?? [], call.Mirror ?? "")
+                )
             );
         return Done;
     }
@@ -44,14 +48,21 @@ internal static class MirrorRoutes
     {
         var listed = call.ReadBody(RegistryJson.Default.SettingsBody).Subjects?.ToHashSet() ?? [];
         await call.Store.DecideAsync(image =>
-            MirroredSchemas.RemoveSubjects(
+            Guard(
+                call,
                 image,
-                each => !listed.Contains(each) && !call.HasMoved(each),
-                call.Mirror ?? ""
+                MirroredSchemas.RemoveSubjects(
+                    image,
+                    each => !listed.Contains(each) && !call.HasMoved(each),
+                    call.Mirror ?? ""
+                )
             )
         );
         return Done;
     }
+
+    private static SchemaDecision<bool> Guard(RegistryCall call, SchemaImage image, SchemaDecision<bool> decision) =>
+        call.Flag("keeps") ? MirroredSchemas.RejectRemovals(image, decision) : decision;
 
     private static async Task<RegistryResponse> CopyAsync(RegistryCall call)
     {

@@ -71,6 +71,7 @@ internal static class RegistryRoutes
                     ["schema-registry-cluster"] = "schema-registry",
                 },
             },
+            ["history"] = call.History ?? "",
         }),
         new("GET /v1/metadata/version", null, static _ => new JsonObject
         {

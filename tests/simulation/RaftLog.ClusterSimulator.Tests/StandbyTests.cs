@@ -51,23 +51,15 @@ public sealed class StandbyTests
             Assert.Equal(("[]", Subjects), (await ListSubjectsAsync(primary), await ListSubjectsAsync(standby)));
         });
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task A_rollback_of_the_primary_deletes_no_subject_of_the_records_that_it_has_lost(bool losesTopic) =>
+    [Fact]
+    public Task After_a_rollback_of_the_primary_only_the_deletions_that_the_mirror_sees_are_followed() =>
         SimulateAsync(async () =>
         {
             var (primary, standby) = await StartWithRegistryAsync();
-            if (!losesTopic)
-                await primary.Operator.CreateTopicAsync(Orders.Topic, partitions: 1, replicas: 1);
             await primary.StopAsync(1);
             var copy = primary.DiskOf(1).Copy();
             await primary.StartAsync(1, WithRegistry);
-            if (losesTopic)
-                await primary.Operator.CreateTopicAsync(Orders.Topic, partitions: 1, replicas: 1);
-            await primary.ProduceAsync(Orders.Topic);
             await RegisterAsync(primary, standby);
-            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(30));
 
             await primary.StopAsync(1);
             primary.Mount(1, copy);
@@ -75,6 +67,16 @@ public sealed class StandbyTests
             await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(70));
 
             Assert.Equal(("[]", Subjects), (await ListSubjectsAsync(primary), await ListSubjectsAsync(standby)));
+            var mirrors = await standby.Operator.Api.GetAsync<MirrorList>("mirrors");
+            Assert.Contains(mirrors?.Items[0].Problems ?? [], static each => each.Code == "schemasOnlyHere");
+
+            await RegisterAsync(primary, standby);
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(70));
+            await SendAsync(primary, new("DELETE", "/subjects/orders-value"));
+            await SendAsync(primary, new("DELETE", "/subjects/orders-value?permanent=true"));
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(70));
+
+            Assert.Equal("[]", await ListSubjectsAsync(standby));
         });
 
     [Theory]
@@ -105,6 +107,21 @@ public sealed class StandbyTests
             Assert.Equal(1, await standby.Operator.ListOffsetAsync("newer", Orders));
             var mirrors = await standby.Operator.Api.GetAsync<MirrorList>("mirrors");
             Assert.Contains(mirrors?.Items[0].Problems ?? [], static each => each.Code == "offsetsOnlyHere");
+        });
+
+    [Fact]
+    public Task The_promotion_of_a_topic_that_the_primary_has_deleted_disables_its_retention() =>
+        SimulateAsync(async () =>
+        {
+            var (primary, standby) = await StartMirrorAsync();
+            await primary.Operator.TryDeleteTopicAsync(Orders.Topic);
+
+            var problems = await ApplyAsync(standby, "promote", Force);
+
+            Assert.Contains("retentionDisabled", problems);
+            await EventuallyAsync(() =>
+                standby.Image(1).TopicsByName[Orders.Topic].Configs.GetValueOrDefault(TopicConfigs.RetentionMs) == "-1"
+            );
         });
 
     [Fact]
