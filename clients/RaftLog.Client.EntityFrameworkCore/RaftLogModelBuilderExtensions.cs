@@ -32,7 +32,10 @@ public static class RaftLogModelBuilderExtensions
     /// </summary>
     private static EntityTypeBuilder<Row> AddTable(this ModelBuilder model, string name, string? schema)
     {
-        var table = model.SharedTypeEntity<Row>(name).UsePropertyAccessMode(PropertyAccessMode.PreferField);
+        var table = model
+            .SharedTypeEntity<Row>(name)
+            .UsePropertyAccessMode(PropertyAccessMode.PreferField)
+            .HasChangeTrackingStrategy(ChangeTrackingStrategy.Snapshot);
         if (schema is not null)
             table.Metadata.SetSchema(schema);
         return table;

@@ -16,6 +16,7 @@ internal sealed class RelayedTables
 
     private readonly ConcurrentDictionary<Location, bool> _known = new();
     private readonly Database _database;
+    private volatile string? _relayDatabase;
 
     /// <param name="database">Creates the relay's contexts.</param>
     /// <param name="relayContext">One of them.</param>
@@ -34,12 +35,14 @@ internal sealed class RelayedTables
             );
         if (_known.Count >= KnownMax)
             _known.Clear();
-        _known[location] = true;
+        if (!mayBeElsewhere)
+            _known[location] = true;
     }
 
     private static Location LocationOf(DbContext context) =>
         new(
             context.Database.GetConnectionString(),
+            context.Database.GetDbConnection().Database,
             context.Set<Row>(OutboxTable.Name).EntityType.GetSchemaQualifiedTableName()
         );
 
@@ -51,9 +54,11 @@ internal sealed class RelayedTables
         )
             return true;
         if (await RelayLease.ReadStateAsync(context, ct).ConfigureAwait(false) is not null)
-            return location is null || !await IsCopyAsync(context, ct).ConfigureAwait(false);
+            return !await IsCopyAsync(context, isEachSave: location is null, ct).ConfigureAwait(false);
 
-        // The first relay may not have started yet.
+        // The first relay may not have started yet. A transaction, as for seeding, would block or miss a new lease.
+        if (location is null && context.Database.CurrentTransaction is not null)
+            return await AsRelayAsync(relay => RelayLease.ReadStateAsync(relay, ct)).ConfigureAwait(false) is null;
         await AsRelayAsync(async relay =>
             {
                 await RelayLease.CreateAsync(relay, [], ct).ConfigureAwait(false);
@@ -64,12 +69,20 @@ internal sealed class RelayedTables
     }
 
     /// <summary>
-    /// A copy of the relay's database has its outbox id, and an old token. So may the snapshot of a transaction.
+    /// A copy of the relay's database has its outbox id, and an old token. So may the snapshot of a transaction, which
+    /// therefore also needs another database name.
     /// </summary>
-    private async Task<bool> IsCopyAsync(DbContext context, CancellationToken ct)
+    private async Task<bool> IsCopyAsync(DbContext context, bool isEachSave, CancellationToken ct)
     {
+        _relayDatabase ??= await AsRelayAsync(async relay =>
+            {
+                await relay.Database.OpenConnectionAsync(ct).ConfigureAwait(false);
+                return relay.Database.GetDbConnection().Database;
+            })
+            .ConfigureAwait(false);
         var level = context.Database.CurrentTransaction?.GetDbTransaction().IsolationLevel;
-        if (level is not (null or IsolationLevel.ReadCommitted) || Transaction.Current is not null)
+        var hasSnapshot = level is not (null or IsolationLevel.ReadCommitted) || Transaction.Current is not null;
+        if ((isEachSave || hasSnapshot) && context.Database.GetDbConnection().Database == _relayDatabase)
             return false;
         var before = await AsRelayAsync(relay => RelayLease.ReadStateAsync(relay, ct)).ConfigureAwait(false);
         var own = await RelayLease.ReadStateAsync(context, ct).ConfigureAwait(false);
@@ -84,5 +97,5 @@ internal sealed class RelayedTables
             return Task.Run(() => _database.UseAsync(work));
     }
 
-    private readonly record struct Location(string? ConnectionString, string? Table);
+    private readonly record struct Location(string? ConnectionString, string Database, string? Table);
 }
