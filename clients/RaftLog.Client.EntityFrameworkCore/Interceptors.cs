@@ -36,12 +36,11 @@ internal static class Interceptors
         Find<TInterceptor>(context.GetService<IDbContextOptions>());
 
     /// <summary>True if the application's interceptor may choose each connection's database or schema.</summary>
-    internal static bool MayRedirect(DbContext context) => HasForeign<IDbConnectionInterceptor>(context);
-
-    /// <summary>True if the application has added an interceptor of this kind.</summary>
-    internal static bool HasForeign<TInterceptor>(DbContext context) =>
+    internal static bool MayRedirect(DbContext context) =>
         AllOf(context.GetService<IDbContextOptions>())
-            .Any(static each => each is TInterceptor && each.GetType().Assembly != typeof(Interceptors).Assembly);
+            .Any(static each =>
+                each is IDbConnectionInterceptor && each.GetType().Assembly != typeof(Interceptors).Assembly
+            );
 
     private static TInterceptor? Find<TInterceptor>(IDbContextOptions options) =>
         AllOf(options).OfType<TInterceptor>().FirstOrDefault();

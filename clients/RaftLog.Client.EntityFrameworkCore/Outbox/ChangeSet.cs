@@ -1,11 +1,9 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Data.Common;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Storage;
-using Values = System.Collections.Generic.List<(
-    Microsoft.EntityFrameworkCore.Metadata.IProperty Property,
-    object? Value
-)>;
 
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
@@ -15,13 +13,19 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 /// <param name="ignoresTimes">True if the context may stamp new times before a repeat is compared.</param>
 internal sealed class ChangeSet(DbContext context, object session, bool ignoresTimes)
 {
-    private readonly HashSet<object> _detached = new(ReferenceEqualityComparer.Instance);
-    private readonly HashSet<object> _reloaded = new(ReferenceEqualityComparer.Instance);
+    private static readonly ImmutableHashSet<object> NoEntities = ImmutableHashSet.Create<object>(
+        ReferenceEqualityComparer.Instance
+    );
+
     private readonly ExecutionStrategy? _strategy = ExecutionStrategy.Current;
+    private readonly DbTransaction? _shared = context.Database.CurrentTransaction?.GetDbTransaction();
     private readonly Guid? _transaction = context.Database.CurrentTransaction?.TransactionId;
+
+    /// <summary>Any context that has one of the entities can add to these.</summary>
+    private ImmutableHashSet<object> _detached = NoEntities;
+    private ImmutableHashSet<object> _reloaded = NoEntities;
     private Dictionary<object, EntityState> _states = [];
-    private Dictionary<object, (EntityEntry Entry, Values Values)>? _values;
-    private bool _mayHaveFailed;
+    private Dictionary<object, EntityValues>? _values;
     private int _unsettled;
 
     /// <summary>Other threads may read the records through a shared entity.</summary>
@@ -41,7 +45,12 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
             EntityHistory.Remove(entity, this);
     }
 
-    internal bool HasLostRecords(object other) => Records.Any(each => each.IsLostIn(other));
+    /// <summary>True if a record may not commit with another save, unless the two share their transaction.</summary>
+    internal bool HasLostRecords(DbContext saving, object other)
+    {
+        var isShared = _shared is not null && _shared == saving.Database.CurrentTransaction?.GetDbTransaction();
+        return Records.Any(each => each.IsLostIn(other) && !(isShared && each is { IsStored: true, Loss: null }));
+    }
 
     /// <summary>Reads the changes, including those that the save's interceptors have made.</summary>
     internal ChangeSet Refresh()
@@ -55,25 +64,27 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
         return this;
     }
 
-    /// <summary>Call after a failure, before one that would go unreported, and before a save that can roll back.</summary>
-    internal void CopyValues(bool mayHaveFailed)
+    /// <summary>Call after a save that can be repeated, and before one that can roll back.</summary>
+    internal void CopyValues()
     {
         Refresh();
-        _mayHaveFailed |= mayHaveFailed;
         _values = ChangesOf(context)
             .Where(static each => each.State != EntityState.Deleted)
             .ToDictionary(
                 static each => each.Entity,
-                entry => (entry, ValuesOf(entry)),
+                static entry => new EntityValues(entry),
                 ReferenceEqualityComparer.Instance
             );
     }
 
     /// <summary>A reloaded entity that is modified again has its old state, but another change.</summary>
-    internal void OnWithdrawn(EntityEntry entry, object other)
+    /// <remarks><c>Attach</c> changes the state as a reload does, but no value.</remarks>
+    internal void OnWithdrawn(EntityEntry entry)
     {
-        if (other == session)
-            (entry.State == EntityState.Detached ? _detached : _reloaded).Add(entry.Entity);
+        if (entry.State == EntityState.Detached)
+            _detached = _detached.Add(entry.Entity);
+        else if (_values?.GetValueOrDefault(entry.Entity) is not { } values || Differs(values, entry))
+            _reloaded = _reloaded.Add(entry.Entity);
     }
 
     /// <summary>Returns an entity that the next save would not store as this one; null for an exact repeat.</summary>
@@ -87,11 +98,7 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
             ? withdrawn
             : withdrawn
                 ?? states.Keys.FirstOrDefault(entity => !_states.ContainsKey(entity))
-                ?? _values.FirstOrDefault(each => Differs(each.Value.Entry, each.Value.Values)).Key;
-
-        // A successful save has generated values since they were copied.
-        bool Differs(EntityEntry entry, Values values) =>
-            _mayHaveFailed ? Differ(values, ValuesOf(entry)) : Differ(StableOf(values), StableOf(ValuesOf(entry)));
+                ?? _values.FirstOrDefault(each => Differs(each.Value, each.Value.Entry)).Key;
 
         // An interceptor may have turned a deletion into an update.
         bool IsSame(object entity, EntityState before) =>
@@ -101,11 +108,31 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
             && (now == before || (before, now) is (EntityState.Deleted, EntityState.Modified));
     }
 
-    /// <summary>Compares an entity of this save with its change in a later one.</summary>
-    internal Repeat Compare(EntityEntry entry, object other)
+    /// <summary>Returns the strongest evidence among the entities that a later save shares with this one.</summary>
+    internal (object Entity, Repeat Repeat) Compare(List<EntityEntry> shared, object other) =>
+        shared
+            .Select(entry =>
+                // Unrelated contexts may update one cached instance as a part of their graphs.
+                other != session
+                && shared.Count < _states.Count
+                && _states.GetValueOrDefault(entry.Entity) != EntityState.Added
+                    ? (entry.Entity, Repeat: Repeat.None)
+                    : (entry.Entity, Repeat: Compare(entry, other))
+            )
+            .MaxBy(static each => each.Repeat);
+
+    /// <summary>True if the context has stopped tracking all the entities that this save has stored.</summary>
+    internal bool IsCleared() =>
+        _states.Values.Any(static state => state != EntityState.Deleted)
+        && !context.TrackedEntities().Any(_states.ContainsKey);
+
+    private Repeat Compare(EntityEntry entry, object other)
     {
-        // Unrelated entities may share an owned instance, such as a constant.
-        if (other == session ? _reloaded.Contains(entry.Entity) : entry.Metadata.IsOwned())
+        // Unrelated entities may share an owned constant, and a save marks an owned entity for its owner's token.
+        if (
+            _reloaded.Contains(entry.Entity)
+            || (entry.Metadata.IsOwned() && (other != session || HasOnlyNewTokens(entry)))
+        )
             return Repeat.None;
         var (before, now) = (_states.GetValueOrDefault(entry.Entity), entry.State);
 
@@ -113,26 +140,19 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
         var isSame =
             (before == now || (before, now) is (EntityState.Added, EntityState.Modified))
             && (
-                _values?.GetValueOrDefault(entry.Entity).Values is { } values
-                    ? !Differ(StableOf(values), StableOf(ValuesOf(entry)))
+                _values?.GetValueOrDefault(entry.Entity) is { } values
+                    ? !values.Differ(entry, allowsStamps: true, IsGenerated)
                     : now != EntityState.Modified
             );
-        return !isSame ? (other == session ? Repeat.Entity : Repeat.None)
+        return !isSame ? Repeat.Entity
             : now == EntityState.Added || IsRepeatedByStrategy(entry.Context) ? Repeat.Retry
             : Repeat.Values;
+
+        bool IsGenerated(IProperty property) =>
+            before == EntityState.Added
+                ? property.ValueGenerated != ValueGenerated.Never || property.IsForeignKey()
+                : property.ValueGenerated.HasFlag(ValueGenerated.OnUpdate);
     }
-
-    /// <summary>True if the entity still shows this save's update, which a rollback has undone in the database.</summary>
-    internal bool IsStale(EntityEntry entry, object other) =>
-        other == session
-        && (_states.GetValueOrDefault(entry.Entity), entry.State) is (EntityState.Modified, EntityState.Unchanged)
-        && !_reloaded.Contains(entry.Entity)
-        && !_detached.Contains(entry.Entity);
-
-    /// <summary>True if the context has stopped tracking all the entities that this save has stored.</summary>
-    internal bool IsCleared() =>
-        _states.Values.Any(static state => state != EntityState.Deleted)
-        && !context.ChangeTracker.Entries().Any(each => _states.ContainsKey(each.Entity));
 
     private static IEnumerable<EntityEntry> ChangesOf(DbContext context) =>
         context
@@ -144,64 +164,15 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
         ChangesOf(context)
             .ToDictionary(static each => each.Entity, static each => each.State, ReferenceEqualityComparer.Instance);
 
-    private static bool IsTime(IProperty property) =>
-        (Nullable.GetUnderlyingType(property.ClrType) ?? property.ClrType) is var type
-        && (type == typeof(DateTime) || type == typeof(DateTimeOffset));
+    private static bool HasOnlyNewTokens(EntityEntry entry) =>
+        entry.State == EntityState.Modified
+        && entry.Properties.All(static each => !each.IsModified || each.Metadata.IsConcurrencyToken);
 
-    /// <summary>Leaves out the values that a save sets. Of a time, only its presence counts.</summary>
-    private static Values StableOf(Values values) =>
-        values.FindAll(static each =>
-            each.Property.ValueGenerated == ValueGenerated.Never
-            && !each.Property.IsForeignKey()
-            && !each.Property.IsShadowProperty()
-            && !(IsTime(each.Property) && each.Value is not null)
-        );
+    private bool Differs(EntityValues values, EntityEntry entry) => values.Differ(entry, allowsStamps: ignoresTimes);
 
     private bool IsRepeatedByStrategy(DbContext other) =>
         _strategy is not null
         && _strategy == ExecutionStrategy.Current
         && other.Database.CurrentTransaction is { } transaction
         && transaction.TransactionId != _transaction;
-
-    private Values ValuesOf(EntityEntry entry) =>
-        [
-            .. from each in Flatten(entry.Properties, entry.ComplexProperties, entry.ComplexCollections)
-            where !IsStamp(each.Metadata)
-            select (each.Metadata, each.Metadata.GetValueComparer().Snapshot(each.CurrentValue)),
-        ];
-
-    private static IEnumerable<PropertyEntry> Flatten(
-        IEnumerable<PropertyEntry> properties,
-        IEnumerable<ComplexPropertyEntry> objects,
-        IEnumerable<ComplexCollectionEntry> collections
-    ) =>
-        [
-            .. properties,
-            .. objects
-                .Where(static each => each.CurrentValue is not null)
-                .SelectMany(static each => Flatten(each.Properties, each.ComplexProperties, each.ComplexCollections)),
-            .. collections
-                .SelectMany(static list => list.CurrentValue?.Cast<object>().Select((_, i) => list[i]) ?? [])
-                .SelectMany(static each => Flatten(each.Properties, each.ComplexProperties, each.ComplexCollections)),
-        ];
-
-    /// <summary>An override of <c>SaveChanges</c> sets new times and versions in every attempt.</summary>
-    private bool IsStamp(IProperty property) =>
-        (Nullable.GetUnderlyingType(property.ClrType) ?? property.ClrType) is var type
-        && (
-            (ignoresTimes && IsTime(property))
-            || (
-                property.IsConcurrencyToken && (type == typeof(Guid) || property.ValueGenerated != ValueGenerated.Never)
-            )
-            || (property.IsConcurrencyToken && property.Name.Contains("Version", StringComparison.OrdinalIgnoreCase))
-        );
-
-    private static bool Differ(Values before, Values after) =>
-        before.Count != after.Count
-        || before
-            .Zip(after)
-            .Any(static each =>
-                each.First.Property != each.Second.Property
-                || !each.First.Property.GetValueComparer().Equals(each.First.Value, each.Second.Value)
-            );
 }

@@ -31,7 +31,6 @@ internal sealed class CollectingInterceptor(OutboxInterceptor outbox) : SaveChan
         if (eventData.Context is not { } context)
             return result;
         var pending = outbox.PendingOf(context);
-        pending.MarkFlow();
         if (outbox.Options.OnSaving is { } hook)
             await hook(context, cancellationToken).ConfigureAwait(false);
 

@@ -6,9 +6,10 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 /// </summary>
 internal sealed class DroppedRecords
 {
-    private readonly List<(Row Row, Guid Transaction)> _records = [];
+    private readonly List<(Row Row, Guid Transaction, bool IsDiscarded)> _records = [];
 
-    internal void Add(Row row, Guid transaction) => _records.Add((row, transaction));
+    internal void Add(Row row, Guid transaction, bool isDiscarded = false) =>
+        _records.Add((row, transaction, isDiscarded));
 
     /// <summary>Repeated work may have another result, so the value is not compared.</summary>
     internal void OnAdded(Row row)
@@ -17,6 +18,9 @@ internal sealed class DroppedRecords
             _records.RemoveAt(index);
     }
 
+    /// <param name="hasUnsaved">True if the discard has other records, as in the next pass of a retry loop.</param>
+    internal void OnDiscard(bool hasUnsaved) => _records.RemoveAll(each => !(hasUnsaved && each.IsDiscarded));
+
     internal void Clear() => _records.Clear();
 
     /// <exception cref="InvalidOperationException">The transaction has lost a record.</exception>
@@ -24,7 +28,7 @@ internal sealed class DroppedRecords
     {
         if (_records.Find(each => each.Transaction == transaction).Row is { } row)
             throw new InvalidOperationException(
-                $"The transaction would commit without a record for topic {OutboxTable.TopicOf(row)}, which ChangeTracker.Clear() has dropped. Add and save it again, or call DiscardRecords() before Commit."
+                $"The transaction would commit without a record for topic {OutboxTable.TopicOf(row)}, which was cleared or discarded with other work. Add and save it again, or call DiscardRecords() before Commit."
             );
     }
 }

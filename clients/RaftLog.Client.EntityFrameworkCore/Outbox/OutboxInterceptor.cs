@@ -26,32 +26,23 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
 
     public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
     {
-        // An async method keeps the mark of BeginSave from the application's flow.
-        RunAsync().GetAwaiter().GetResult();
+        // A context with its own internal service provider has no SaveScopeInterceptor.
+        if (PendingOf(eventData) is { InterceptorDepth: 0 } pending)
+            pending.BeginSave();
         return result;
-
-        async Task RunAsync()
-        {
-            PendingOf(eventData)?.BeginSave(isAsync: false);
-            await Task.CompletedTask.ConfigureAwait(false);
-        }
     }
 
     public ValueTask<InterceptionResult<int>> SavingChangesAsync(
         DbContextEventData eventData,
         InterceptionResult<int> result,
         CancellationToken cancellationToken = default
-    )
-    {
-        PendingOf(eventData)?.BeginSave(isAsync: true);
-        return new(result);
-    }
+    ) => new(SavingChanges(eventData, result));
 
     public int SavedChanges(SaveChangesCompletedEventData eventData, int result)
     {
         if ((eventData.Context?.Database, PendingOf(eventData)) is not ({ } database, { } pending))
             return result;
-        pending.EndSave();
+        pending.EndSave(result);
         if (database.CurrentTransaction is not null || !pending.AwaitsCommit)
             return result;
         pending.AwaitsCommit = false;

@@ -52,11 +52,18 @@ internal sealed class OutboxServices : IDbContextOptionsExtension
             ];
 
         public TInterceptor? Aggregate<TInterceptor>()
-            where TInterceptor : class, IInterceptor =>
-            (TInterceptor?)
-                aggregators
-                    .First(static each => each.InterceptorType == typeof(TInterceptor))
-                    .AggregateInterceptors(All);
+            where TInterceptor : class, IInterceptor
+        {
+            var all = aggregators
+                .First(static each => each.InterceptorType == typeof(TInterceptor))
+                .AggregateInterceptors(All);
+            if (
+                typeof(TInterceptor) == typeof(ISaveChangesInterceptor)
+                && (All, all) is ([OutboxInterceptor outbox, ..], ISaveChangesInterceptor saves)
+            )
+                all = new SaveScopeInterceptor(outbox, saves);
+            return (TInterceptor?)all;
+        }
     }
 
     private sealed class ExtensionInfo(OutboxServices extension) : DbContextOptionsExtensionInfo(extension)

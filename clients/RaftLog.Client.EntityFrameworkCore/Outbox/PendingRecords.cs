@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.ChangeTracking.Internal;
-using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
@@ -17,9 +16,8 @@ internal sealed class PendingRecords(DbContext context)
     private const string AddedSince = "it was not saved, and another record was added since";
     private const string PartialSave =
         "A save with outbox records has failed in a transaction without savepoints, which may hold a part of it. Repeat all the work in a new transaction.";
-
-    /// <summary>The save whose interceptors are running. EF Core reports no exception of an interceptor.</summary>
-    private static readonly AsyncLocal<(PendingRecords Owner, int SavesBefore)> RunningSave = new();
+    private const string PartialRepeat =
+        "The transaction repeats a record of one that has rolled back, but not all its changes, because the context regards them as saved. Call ChangeTracker.Clear(), and then repeat all the work.";
 
     private static readonly ConcurrentDictionary<Type, bool> OverridesSave = new();
 
@@ -44,7 +42,6 @@ internal sealed class PendingRecords(DbContext context)
     /// <summary>Identifies this use of the context, which a pool hands out again.</summary>
     private object _session = new();
     private Attempt? _attempt;
-    private int _saves;
 
     /// <summary>True from the end of a save's hook until the end of that save.</summary>
     private bool _hasCollected;
@@ -55,7 +52,12 @@ internal sealed class PendingRecords(DbContext context)
     /// <summary>True while a save uses a transaction that the application has switched off.</summary>
     private bool _hasForcedTransaction;
     private object? _transactionWithSavepoint;
-    private Guid? _transactionWithPartialSave;
+    private (Guid Transaction, string Reason)? _doomed;
+
+    /// <summary>The last transaction whose commit has begun.</summary>
+    private Guid? _committing;
+    private TransactionWork? _work;
+    private TransactionWork? _earlierWork;
 
     internal RecordIds Ids { get; } = new();
 
@@ -66,7 +68,10 @@ internal sealed class PendingRecords(DbContext context)
 
     internal bool HasUnsaved => !IsWriting && _records.Exists(static each => !each.IsStored);
 
-    private bool IsInSave => RunningSave.Value == (this, _saves);
+    /// <summary>The number of saves whose interceptors are running.</summary>
+    internal int InterceptorDepth { get; set; }
+
+    private bool IsInSave => InterceptorDepth > 0;
 
     /// <summary>True while a save uses the database. Its transaction and savepoint are not the application's.</summary>
 #pragma warning disable EF1001 // No public API tells such a save from one that an interceptor's exception has ended.
@@ -100,12 +105,8 @@ internal sealed class PendingRecords(DbContext context)
             throw InDoubt(AddedSince);
     }
 
-    /// <summary>Must not be called from an async method that ends before the save's interceptors.</summary>
-    internal void MarkFlow() => RunningSave.Value = (this, _saves);
-
-    /// <inheritdoc cref="MarkFlow"/>
     /// <exception cref="InvalidOperationException">The application may no longer want a record.</exception>
-    internal void BeginSave(bool isAsync)
+    internal void BeginSave()
     {
         if (CurrentTransaction is TransactionInformation ambient)
             BeginTransaction(ambient);
@@ -120,11 +121,7 @@ internal sealed class PendingRecords(DbContext context)
             record.Join(_attempt!.Changes!); // A save with records has changes.
         }
 
-        // Only an asynchronous flow tells a repeat from a save that an interceptor starts.
-        if (isAsync && _attempt is not null && Interceptors.HasForeign<ISaveChangesInterceptor>(context))
-            _attempt.Changes?.CopyValues(mayHaveFailed: true);
         _hasCollected = false;
-        MarkFlow();
 
         // Unlike the interceptor's method, the event includes concurrency conflicts. A pool removes the handlers.
         context.SaveChangesFailed -= OnSaveFailed;
@@ -137,13 +134,14 @@ internal sealed class PendingRecords(DbContext context)
     {
         CollectAdded();
         if (CurrentTransaction is not null)
-            _attempt?.Changes?.CopyValues(mayHaveFailed: false);
+            _attempt?.Changes?.CopyValues();
         else if (_records.Exists(static each => each.IsCollected))
             _attempt?.Changes?.Refresh();
         if (_records.Exists(static each => !each.IsAttempted))
             throw InDoubt(AddedSince);
         var check = new RepeatCheck(context, _session, _records.Concat(_saved));
         _missed = check.Missing;
+        WatchStates();
         check.Run();
         _hasCollected = true;
         if (_records.Count > 0 && context.Database.AutoTransactionBehavior == AutoTransactionBehavior.Never)
@@ -153,9 +151,11 @@ internal sealed class PendingRecords(DbContext context)
             );
     }
 
-    internal void EndSave()
+    /// <param name="written">The number of entities and records.</param>
+    /// <exception cref="InvalidOperationException">The save repeats a record without its entities.</exception>
+    internal void EndSave(int written)
     {
-        (_saves, _hasCollected) = (_saves + 1, false);
+        _hasCollected = false;
         RestoreBehavior();
         var transaction = CurrentTransaction;
         var isOwn = Equals(transaction, _ownTransaction);
@@ -168,18 +168,43 @@ internal sealed class PendingRecords(DbContext context)
                 record.Loss = RecordLoss.OutcomeUnknown;
         }
 
+        if (transaction is TransactionInformation && _records.ToList() is [_, ..] stored)
+            AmbientTransaction?.TransactionCompleted += (_, _) => SettleCommitted(stored);
+        var isPartial = transaction is not null && AddWork(transaction, written - _records.Count);
         Prune();
+
+        // A save that accepts no changes can be repeated.
+        if (_records.Count > 0)
+            _attempt?.Changes?.CopyValues();
+        if (!isPartial)
+            return;
+        PreventCommit(PartialRepeat);
+        throw new InvalidOperationException(PartialRepeat);
     }
 
-    internal void FailSave()
+    internal void FailBeforeWrite()
     {
         _hasCollected = false;
         RestoreBehavior();
         CollectAdded();
+        if (_records.Count > 0)
+            _attempt?.Changes?.CopyValues();
+    }
+
+    internal void FailSave()
+    {
+        FailBeforeWrite();
         if (_records.Count == 0)
             return;
-        _attempt?.Changes?.CopyValues(mayHaveFailed: true);
-        PreventPartialCommit();
+
+        // EF Core undoes a failed save only with a savepoint, which no ambient transaction has.
+        if (
+            !(
+                context.Database.CurrentTransaction is { SupportsSavepoints: true }
+                && context.Database.AutoSavepointsEnabled
+            )
+        )
+            PreventCommit(PartialSave);
     }
 
     /// <param name="id">The id of an explicit transaction, or an ambient one's information.</param>
@@ -208,14 +233,15 @@ internal sealed class PendingRecords(DbContext context)
     {
         if (IsWriting)
             return;
-        if (id == _transactionWithPartialSave)
-            throw new InvalidOperationException(PartialSave);
+        if (_doomed is var (doomed, reason) && doomed == id)
+            throw new InvalidOperationException(reason);
         Prune();
         if (_records.Exists(each => !each.IsStored && BelongsTo(each, id)))
             throw new InvalidOperationException(
                 "The transaction would commit without a record that belongs to it. Call SaveChanges or DiscardRecords before Commit."
             );
         _dropped.CheckCommit(id);
+        _committing = id;
     }
 
     /// <summary>The records that remain may be saved later.</summary>
@@ -273,13 +299,19 @@ internal sealed class PendingRecords(DbContext context)
     internal void Discard()
     {
         Prune();
-        _dropped.Clear();
+        _dropped.OnDiscard(hasUnsaved: _records.Count > 0);
         foreach (var record in _records)
         {
+            // The event may be that of an entity that the transaction has saved already.
+            if (
+                record.IsCollected
+                && CurrentTransaction is Guid open
+                && _work is { HasEntities: true }
+                && open.Equals(_work.Transaction)
+            )
+                _dropped.Add(record.Row, open, isDiscarded: true);
             EntryOf(record).State = EntityState.Detached;
             record.Loss = RecordLoss.Discarded;
-            if (!record.IsEvent)
-                record.Settle();
         }
 
         _records.Clear();
@@ -296,15 +328,23 @@ internal sealed class PendingRecords(DbContext context)
                 .Where(each => !each.IsStored && !each.IsRolledBack && !(hasFailed && each.IsAttempted))
                 .Select(static each => each.Row),
         ];
+
+        // A provider may use the object of a transaction again.
+        foreach (var record in _records.Concat(_saved).Where(static each => each.StoredIn is Guid))
+            record.Loss ??= RecordLoss.Dropped;
         _records.Clear();
         _saved.Clear();
         _dropped.Clear();
         (_attempt, _hasCollected, _missed, _session) = (null, false, [], new());
+        (_work, _earlierWork) = (null, null);
         return rows;
     }
 
     private static bool IsCommitted(object? transaction) =>
         transaction is TransactionInformation { Status: TransactionStatus.Committed };
+
+    private static void SettleCommitted(List<PendingRecord> records) =>
+        records.FindAll(static each => each.IsSettled).ForEach(static each => each.Settle());
 
     private EntityEntry<Row> EntryOf(PendingRecord record) => context.Set<Row>(OutboxTable.Name).Entry(record.Row);
 
@@ -328,7 +368,7 @@ internal sealed class PendingRecords(DbContext context)
             _dropped.Add(record.Row, transaction);
     }
 
-    /// <summary>Adds the records of a synchronous save's interceptors, whose flow has no mark.</summary>
+    /// <summary>Adds the records of interceptors that no <see cref="SaveScopeInterceptor"/> encloses.</summary>
     private void CollectAdded() =>
         _records.FindAll(static each => each is { IsAttempted: false, IsCollected: false }).ForEach(Collect);
 
@@ -372,13 +412,22 @@ internal sealed class PendingRecords(DbContext context)
         }
     }
 
-    /// <summary>EF Core undoes a failed save only with a savepoint, which no ambient transaction has.</summary>
-    private void PreventPartialCommit()
+    /// <summary>Returns true if the save has the transaction's first record, and is a partial repeat.</summary>
+    private bool AddWork(object transaction, int entities)
     {
-        if (context.Database.CurrentTransaction is not { } transaction)
-            AmbientTransaction?.Rollback(new InvalidOperationException(PartialSave));
-        else if (!(transaction.SupportsSavepoints && context.Database.AutoSavepointsEnabled))
-            _transactionWithPartialSave = transaction.TransactionId;
+        if (!transaction.Equals(_work?.Transaction))
+            (_earlierWork, _work) = (_work is { HasRecords: true } ? _work : _earlierWork, new(context, transaction));
+        var hadRecords = _work.HasRecords;
+        _work.Add(entities, _records);
+        return !hadRecords && _earlierWork is not null && _work.IsPartialRepeatOf(_earlierWork);
+    }
+
+    private void PreventCommit(string reason)
+    {
+        if (context.Database.CurrentTransaction is { } transaction)
+            _doomed = (transaction.TransactionId, reason);
+        else
+            AmbientTransaction?.Rollback(new InvalidOperationException(reason));
     }
 
     private void RestoreBehavior()
@@ -402,7 +451,7 @@ internal sealed class PendingRecords(DbContext context)
         )
             return;
         foreach (var save in EntityHistory.Of(e.Entry.Entity))
-            save.OnWithdrawn(e.Entry, _session);
+            save.OnWithdrawn(e.Entry);
     }
 
     /// <summary>
@@ -418,13 +467,14 @@ internal sealed class PendingRecords(DbContext context)
             EntryOf(record).State = EntityState.Detached;
             if (!record.IsStored)
                 Drop(record, CurrentTransaction is Guid id && BelongsTo(record, id) ? id : null);
+            else if (record.StoredIn is Guid stored && stored == _committing)
+                record.Settle(); // AcceptAllChanges follows a commit that the application has verified.
             else if (record.StoredIn is not null)
                 _saved.Add(record);
             return true;
         });
         if (_saved is [var oldest, ..] && !oldest.StoredIn!.Equals(CurrentTransaction)) // It has a transaction.
         {
-            _saved.FindAll(static each => each.IsSettled).ForEach(static each => each.Settle());
             _saved.RemoveAll(static each => each.IsSettled);
             Undo(each => HasRolledBack(each.StoredIn), static each => each.PrecedesTransaction);
         }
@@ -453,10 +503,16 @@ internal sealed class PendingRecords(DbContext context)
             : null;
     }
 
-    private Attempt NewSave()
+    /// <summary>A pool removes the handler.</summary>
+    private void WatchStates()
     {
         context.ChangeTracker.StateChanged -= OnStateChanged;
         context.ChangeTracker.StateChanged += OnStateChanged;
+    }
+
+    private Attempt NewSave()
+    {
+        WatchStates();
         return new(CurrentTransaction, new ChangeSet(context, _session, ignoresTimes: _overridesSave).Refresh());
     }
 

@@ -3,10 +3,10 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 /// <summary>The evidence that a save repeats an earlier save of an entity, from weak to strong.</summary>
 internal enum Repeat
 {
-    /// <summary>The entity was reloaded, or another context saves other values.</summary>
+    /// <summary>The entity was reloaded, or is only a shared part of other work.</summary>
     None,
 
-    /// <summary>The same context saves the entity with other values.</summary>
+    /// <summary>The entity is saved with other values.</summary>
     Entity,
 
     /// <summary>The entity is saved again with the same values.</summary>

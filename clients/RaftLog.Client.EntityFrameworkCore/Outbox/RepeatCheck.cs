@@ -2,7 +2,7 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
 /// <summary>
 /// Checks a save against the earlier saves of its entities (ADR 0045). Invariant: work whose records were lost is
-/// repeated with both its entities and those records, in whichever context.
+/// repeated only with those records, in whichever context.
 /// </summary>
 /// <param name="context">The context that is saving.</param>
 /// <param name="session">Identifies this use of the context.</param>
@@ -15,68 +15,42 @@ internal sealed class RepeatCheck(DbContext context, object session, IEnumerable
     private RecordCounts Present => field ??= new(present);
 
     /// <summary>Settles the lost records that were added again.</summary>
-    /// <exception cref="InvalidOperationException">The save repeats only a part of an earlier one.</exception>
+    /// <exception cref="InvalidOperationException">The save repeats an entity without its records.</exception>
     internal void Run()
     {
-        if (!HasLostRecords())
+        var lost = context
+            .TrackedEntities()
+            .SelectMany(static each => EntityHistory.Of(each))
+            .Distinct()
+            .Where(save => save.HasLostRecords(context, session))
+            .ToHashSet();
+
+        // This spares the usual save another detection of changes.
+        if (lost.Count == 0)
             return;
         var earlier = (
             from entry in context.ChangeTracker.Entries()
+            where entry.State != EntityState.Unchanged
             from save in EntityHistory.Of(entry.Entity)
-            where save.HasLostRecords(session)
+            where lost.Contains(save)
             select (Entry: entry, Save: save)
         ).ToList();
-        foreach (
-            var (entry, save) in earlier
-                .Where(each => each.Save.IsStale(each.Entry, session))
-                .DistinctBy(static each => each.Save)
-        )
-            RejectRepeatedRecord(save, entry.Entity);
-        earlier.RemoveAll(static each => each.Entry.State == EntityState.Unchanged);
         var replaced = earlier
-            .GroupBy(
-                static each => each.Save,
-                each => (each.Entry.Entity, Repeat: each.Save.Compare(each.Entry, session))
-            )
-            .SelectMany(save => FindReplaced(save.Key, save.MaxBy(static each => each.Repeat)))
+            .GroupBy(static each => each.Save, static each => each.Entry)
+            .SelectMany(save => FindReplaced(save.Key, save.Key.Compare([.. save], session)))
             .ToList();
         replaced.ForEach(static each => each.Settle());
         earlier.ForEach(static each => EntityHistory.Remove(each.Entry.Entity, each.Save));
-    }
-
-    /// <summary>Spares the usual save another detection of changes.</summary>
-    private bool HasLostRecords()
-    {
-        var tracker = context.ChangeTracker;
-        (var detects, tracker.AutoDetectChangesEnabled) = (tracker.AutoDetectChangesEnabled, false);
-        try
-        {
-            var saves = tracker.Entries().SelectMany(static entry => EntityHistory.Of(entry.Entity)).Distinct();
-            return saves.Any(each => each.HasLostRecords(session));
-        }
-        finally
-        {
-            tracker.AutoDetectChangesEnabled = detects;
-        }
-    }
-
-    private void RejectRepeatedRecord(ChangeSet save, object entity)
-    {
-        if (
-            save.Records.FirstOrDefault(each =>
-                each is { Loss: RecordLoss.Dropped, IsSettled: false } && Present.Of(each, isExact: true) > 0
-            ) is
-            { } record
-        )
-            throw new InvalidOperationException(
-                $"A record for topic {OutboxTable.TopicOf(record.Row)} is repeated without the update of a {entity.GetType().Name}, which was rolled back, and which the context regards as saved. Call ChangeTracker.Clear() before you repeat the work."
-            );
     }
 
     /// <summary>Returns the lost records that the repeat needs and has.</summary>
     private List<PendingRecord> FindReplaced(ChangeSet save, (object Entity, Repeat Repeat) evidence)
     {
         var needed = save.Records.Where(each => each.IsLostIn(session) && each.IsNeededBy(evidence.Repeat)).ToList();
+
+        // To discard records is a decision, unless a retry loop then adds only some of them again.
+        if (!needed.Exists(each => Present.Of(each, isExact: false) > 0))
+            needed.RemoveAll(static each => each is { Loss: RecordLoss.Discarded, IsEvent: false });
         var wanted = new RecordCounts(save.Records.Where(static each => !each.IsSettled));
 
         // A record that the work adds again may have a new time or id.

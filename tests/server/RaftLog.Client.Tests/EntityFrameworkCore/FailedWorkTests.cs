@@ -208,6 +208,25 @@ public class FailedWorkTests
             await transaction.CommitAsync(Ct);
         });
 
+    [Fact]
+    public Task A_retry_loop_does_not_silently_discard_the_event_of_work_that_is_saved() => RunAsync([], async shop =>
+        {
+            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            shop.Add(new Account { Id = 2 });
+            await shop.SaveChangesAsync(Ct);
+            _faults.Events.Enqueue(1);
+
+            for (var pass = 0; pass < 2; pass++)
+            {
+                await shop.AddRecordAsync("orders", "other", "debited", ct: Ct);
+                _faults.Next = Fault.Statement;
+                await Assert.ThrowsAsync<DbUpdateException>(() => shop.SaveChangesAsync(Ct));
+                shop.DiscardRecords();
+            }
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync(Ct));
+        });
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

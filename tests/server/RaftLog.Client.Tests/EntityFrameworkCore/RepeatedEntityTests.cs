@@ -1,6 +1,8 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
+using RaftLog.Client.EntityFrameworkCore;
 using RaftLog.Client.Tests.EntityFrameworkCore.Model;
 
 namespace RaftLog.Client.Tests.EntityFrameworkCore;
@@ -52,24 +54,104 @@ public class RepeatedEntityTests
             Assert.Equal(1, await second.SaveChangesAsync(Ct));
         });
 
-    [Fact]
-    public Task A_record_is_not_repeated_without_the_update_that_was_rolled_back() => RunAsync([], async (shop, _) =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_record_is_not_repeated_without_the_update_that_was_rolled_back(bool savesUpdateFirst) =>
+        RunAsync([], async (shop, _) =>
         {
             var account = shop.Add(new Account { Id = 1 }).Entity;
             await shop.SaveChangesAsync(Ct);
-            await PayAsync();
+            await using (await shop.Database.BeginTransactionAsync(Ct))
+                await PayAsync(1);
+            await using var repeat = await shop.Database.BeginTransactionAsync(Ct);
 
-            var failure = await Assert.ThrowsAsync<InvalidOperationException>(PayAsync);
+            var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => PayAsync(2));
 
-            Assert.Contains("is repeated without the update", failure.Message, StringComparison.Ordinal);
+            Assert.Contains("but not all its changes", failure.Message, StringComparison.Ordinal);
+            await Assert.ThrowsAsync<InvalidOperationException>(() => repeat.CommitAsync(Ct));
 
-            async Task PayAsync()
+            async Task PayAsync(int attempt)
             {
-                await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
                 account.Entries = "paid";
-                await Faults.AddRecordAsync(shop, 1);
+                if (savesUpdateFirst)
+                    await shop.SaveChangesAsync(Ct);
+                await Faults.AddRecordAsync(shop, attempt);
                 await shop.SaveChangesAsync(Ct);
             }
+        });
+
+    [Fact]
+    public Task Accepting_the_changes_confirms_a_commit_whose_response_was_lost() =>
+        RunAsync(["k:1"], async (shop, _) =>
+        {
+            var account = shop.Add(new Account { Id = 1 }).Entity;
+            await Faults.AddRecordAsync(shop, 1);
+            await using (var transaction = await shop.Database.BeginTransactionAsync(Ct))
+            {
+                await shop.SaveChangesAsync(acceptAllChangesOnSuccess: false, Ct);
+
+                // EF Core's own commit then fails, although the database has committed.
+                await transaction.GetDbTransaction().CommitAsync(Ct);
+                await Assert.ThrowsAnyAsync<Exception>(() => transaction.CommitAsync(Ct));
+            }
+
+            shop.ChangeTracker.AcceptAllChanges();
+            account.Entries = "later";
+
+            Assert.Equal(1, await shop.SaveChangesAsync(Ct));
+        });
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public Task After_a_discard_a_retry_adds_all_records_again_or_none(int added, bool isRejected) =>
+        RunAsync(isRejected ? [] : [.. Enumerable.Range(1, added).Select(static i => $"k:{i}")], async (shop, _) =>
+        {
+            shop.Add(new Account { Id = 1 });
+            var conflicting = shop.Update(new Account { Id = 2 });
+            await Task.WhenAll(Faults.AddRecordAsync(shop, 1), Faults.AddRecordAsync(shop, 2));
+            await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => shop.SaveChangesAsync(Ct));
+            conflicting.State = EntityState.Detached;
+
+            shop.DiscardRecords();
+            for (var unit = 1; unit <= added; unit++)
+                await Faults.AddRecordAsync(shop, unit);
+
+            Assert.Equal(
+                isRejected,
+                await Record.ExceptionAsync(() => shop.SaveChangesAsync(Ct)) is InvalidOperationException
+            );
+        });
+
+    [Fact]
+    public Task A_cached_instance_in_a_failed_graph_does_not_burden_other_contexts() =>
+        RunAsync([], async (first, second) =>
+        {
+            var cached = first.Add(new Account { Id = 1 }).Entity;
+            await first.SaveChangesAsync(Ct);
+            first.UpdateRange(cached, new Account { Id = 2 });
+            await Faults.AddRecordAsync(first, 1);
+            await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => first.SaveChangesAsync(Ct));
+
+            second.Update(cached);
+
+            Assert.Equal(1, await second.SaveChangesAsync(Ct));
+        });
+
+    [Fact]
+    public Task Attaching_an_entity_again_is_no_reload() => RunAsync(["k:1"], async (shop, other) =>
+        {
+            var account = shop.Update(new Account { Id = 1, Entries = "paid" });
+            await Faults.AddRecordAsync(shop, 1);
+            await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => shop.SaveChangesAsync(Ct));
+            other.Add(new Account { Id = 1 });
+            await other.SaveChangesAsync(Ct);
+
+            shop.Attach(account.Entity).State = EntityState.Modified;
+
+            Assert.Equal(2, await shop.SaveChangesAsync(Ct));
         });
 
     [Fact]

@@ -197,8 +197,8 @@ internal sealed class Application(Shop shop, Faults faults, int seed, long first
     {
         Assert.True(Steps.Count < 20 * StepsMax, "The application follows the advice, and still cannot save.");
 
-        // A synchronous save has no token, and reports no exception of an interceptor to anyone.
-        var isAsync = fault is Fault.Cancellation or Fault.Validation || _random.Next(3) > 0;
+        // A synchronous save has no token.
+        var isAsync = fault is Fault.Cancellation || _random.Next(3) > 0;
         Steps.Add($"save{(isAsync ? "" : " synchronously")}, fault {fault}");
         try
         {
