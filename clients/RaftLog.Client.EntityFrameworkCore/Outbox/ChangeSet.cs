@@ -31,6 +31,8 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
     /// <summary>Other threads may read the records through a shared entity.</summary>
     internal ConcurrentQueue<PendingRecord> Records { get; } = [];
 
+    internal int EntityCount => _states.Count;
+
     internal void Add(PendingRecord record)
     {
         Records.Enqueue(record);
@@ -55,20 +57,16 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
     /// <summary>Reads the changes, including those that the save's interceptors have made.</summary>
     internal ChangeSet Refresh()
     {
-        var states = StatesOf(context);
-        foreach (var entity in states.Keys.Where(each => !_states.ContainsKey(each)))
-            EntityHistory.Add(entity, this);
-        foreach (var entity in _states.Keys.Where(each => !states.ContainsKey(each)))
-            EntityHistory.Remove(entity, this);
-        _states = states;
+        SetStates(StatesOf(ChangesOf(context)));
         return this;
     }
 
     /// <summary>Call after a save that can be repeated, and before one that can roll back.</summary>
     internal void CopyValues()
     {
-        Refresh();
-        _values = ChangesOf(context)
+        var changes = ChangesOf(context).ToList();
+        SetStates(StatesOf(changes));
+        _values = changes
             .Where(static each => each.State != EntityState.Deleted)
             .ToDictionary(
                 static each => each.Entity,
@@ -90,7 +88,7 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
     /// <summary>Returns an entity that the next save would not store as this one; null for an exact repeat.</summary>
     internal object? FindDifference()
     {
-        var states = StatesOf(context);
+        var states = StatesOf(ChangesOf(context));
         var withdrawn = _states.FirstOrDefault(each => !IsSame(each.Key, each.Value)).Key;
 
         // Without copied values, this save may still be running, and its interceptors may add changes.
@@ -126,6 +124,15 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
         _states.Values.Any(static state => state != EntityState.Deleted)
         && !context.TrackedEntities().Any(_states.ContainsKey);
 
+    private void SetStates(Dictionary<object, EntityState> states)
+    {
+        foreach (var entity in states.Keys.Where(each => !_states.ContainsKey(each)))
+            EntityHistory.Add(entity, this);
+        foreach (var entity in _states.Keys.Where(each => !states.ContainsKey(each)))
+            EntityHistory.Remove(entity, this);
+        _states = states;
+    }
+
     private Repeat Compare(EntityEntry entry, object other)
     {
         // Unrelated entities may share an owned constant, and a save marks an owned entity for its owner's token.
@@ -160,9 +167,8 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
             .Where(static each => each.State != EntityState.Unchanged && each.Metadata.Name != OutboxTable.Name)
             .DistinctBy(static each => each.Entity, ReferenceEqualityComparer.Instance); // owners may share an instance
 
-    private static Dictionary<object, EntityState> StatesOf(DbContext context) =>
-        ChangesOf(context)
-            .ToDictionary(static each => each.Entity, static each => each.State, ReferenceEqualityComparer.Instance);
+    private static Dictionary<object, EntityState> StatesOf(IEnumerable<EntityEntry> changes) =>
+        changes.ToDictionary(static each => each.Entity, static each => each.State, ReferenceEqualityComparer.Instance);
 
     private static bool HasOnlyNewTokens(EntityEntry entry) =>
         entry.State == EntityState.Modified

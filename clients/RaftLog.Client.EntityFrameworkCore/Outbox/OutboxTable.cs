@@ -120,9 +120,14 @@ internal sealed class OutboxTable(DbContext context)
     internal static bool HaveSameKey(Row a, Row b) =>
         TopicOf(a) == TopicOf(b) && ((byte[]?)a[Key]).AsSpan().SequenceEqual((byte[]?)b[Key]);
 
-    /// <summary>Returns a text that is equal for rows with the same topic, key and value.</summary>
-    internal static string ContentOf(Row row) =>
-        $"{TopicOf(row)} {Convert.ToBase64String((byte[]?)row[Key] ?? [])} {Convert.ToBase64String(SHA256.HashData((byte[]?)row[Value] ?? []))}";
+    /// <summary>Returns a text that is equal for rows that are alike.</summary>
+    internal static string Describe(Row row, Likeness likeness) =>
+        likeness switch
+        {
+            Likeness.Topic => TopicOf(row),
+            Likeness.Key => $"{TopicOf(row)} {Convert.ToBase64String((byte[]?)row[Key] ?? [])}",
+            _ => $"{Describe(row, Likeness.Key)} {Convert.ToBase64String(SHA256.HashData((byte[]?)row[Value] ?? []))}",
+        };
 
     /// <summary>
     /// Reads the oldest records that are not held. There is no cursor, so a transaction that commits late is found.

@@ -1,4 +1,5 @@
 using System.Transactions;
+using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
@@ -12,6 +13,10 @@ internal sealed class PendingRecord(Row row, object session)
     internal Row Row => row;
 
     internal object Session => session;
+
+    /// <summary>The execution strategy whose delegate has added the record, and may run again.</summary>
+    internal ExecutionStrategy? Strategy { get; } =
+        ExecutionStrategy.Current is SingleAttempt ? null : ExecutionStrategy.Current;
 
     /// <summary>The transaction in which the application has added the record; null for none.</summary>
     internal object? Transaction { get; set; }
@@ -33,6 +38,8 @@ internal sealed class PendingRecord(Row row, object session)
 
     internal bool IsRolledBack { get; set; }
 
+    internal bool IsRepeated { get; set; }
+
     internal bool IsAttempted { get; set; }
 
     /// <summary>True after a successful save. One that does not accept its changes leaves the row tracked.</summary>
@@ -49,7 +56,7 @@ internal sealed class PendingRecord(Row row, object session)
         _isSettled || (IsStored && StoredIn is TransactionInformation { Status: TransactionStatus.Committed });
 
     internal void Confirm(object? transaction) =>
-        (Transaction, IsAttempted, IsRolledBack, IsStored) = (transaction, false, false, false);
+        (Transaction, IsAttempted, IsRolledBack, IsRepeated, IsStored) = (transaction, false, false, false, false);
 
     internal void Join(ChangeSet save)
     {

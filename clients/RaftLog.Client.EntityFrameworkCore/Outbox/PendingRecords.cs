@@ -3,6 +3,7 @@ using System.Transactions;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.ChangeTracking.Internal;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
@@ -38,6 +39,9 @@ internal sealed class PendingRecords(DbContext context)
 
     /// <summary>The records for whose lack the last save was rejected.</summary>
     private List<PendingRecord> _missed = [];
+
+    /// <summary>The unsaved records of a delegate at its last database error.</summary>
+    private List<PendingRecord> _interrupted = [];
 
     /// <summary>Identifies this use of the context, which a pool hands out again.</summary>
     private object _session = new();
@@ -97,6 +101,11 @@ internal sealed class PendingRecords(DbContext context)
             Transaction = CurrentTransaction,
             FollowsSavepoint = CurrentTransaction?.Equals(_transactionWithSavepoint) == true,
         };
+        if (
+            _interrupted.Find(each => each.Strategy == record.Strategy && OutboxTable.HaveSameKey(each.Row, row)) is
+            { } earlier
+        )
+            earlier.IsRepeated = true;
         _records.Add(record);
         AwaitsCommit = true;
         if (IsInSave)
@@ -180,6 +189,13 @@ internal sealed class PendingRecords(DbContext context)
             return;
         PreventCommit(PartialRepeat);
         throw new InvalidOperationException(PartialRepeat);
+    }
+
+    /// <summary>A strategy may now repeat its delegate, before any save or transaction has begun.</summary>
+    internal void OnDatabaseError()
+    {
+        if (ExecutionStrategy.Current is { } strategy)
+            _interrupted = _records.FindAll(each => each.Strategy == strategy && !each.IsAttempted);
     }
 
     internal void FailBeforeWrite()
@@ -291,7 +307,7 @@ internal sealed class PendingRecords(DbContext context)
     internal void Keep()
     {
         Prune();
-        _attempt = null;
+        (_attempt, _interrupted) = (null, []);
         _missed.FindAll(static each => each.Loss == RecordLoss.Discarded).ForEach(static each => each.Settle());
         _records.ForEach(each => each.Confirm(CurrentTransaction));
     }
@@ -336,7 +352,7 @@ internal sealed class PendingRecords(DbContext context)
         _saved.Clear();
         _dropped.Clear();
         (_attempt, _hasCollected, _missed, _session) = (null, false, [], new());
-        (_work, _earlierWork) = (null, null);
+        (_work, _earlierWork, _interrupted) = (null, null, []);
         return rows;
     }
 
@@ -490,6 +506,8 @@ internal sealed class PendingRecords(DbContext context)
 
     private string? FindDoubt()
     {
+        if (_records.Exists(static each => each.IsRepeated))
+            return "after a database error, its execution strategy has added a record with the same key";
         if (_records.Exists(each => each.IsRolledBack || HasRolledBack(each.Transaction)))
             return "it was added or saved in a transaction that has rolled back";
         if (HasRolledBack(_attempt?.Transaction) && (CurrentTransaction is null || _attempt is { IsSave: false }))

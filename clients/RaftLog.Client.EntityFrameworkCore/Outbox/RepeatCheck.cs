@@ -1,3 +1,5 @@
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
 /// <summary>
@@ -37,49 +39,58 @@ internal sealed class RepeatCheck(DbContext context, object session, IEnumerable
         ).ToList();
         var replaced = earlier
             .GroupBy(static each => each.Save, static each => each.Entry)
-            .SelectMany(save => FindReplaced(save.Key, save.Key.Compare([.. save], session)))
+            .SelectMany(save => FindReplaced(save.Key, [.. save]))
             .ToList();
         replaced.ForEach(static each => each.Settle());
         earlier.ForEach(static each => EntityHistory.Remove(each.Entry.Entity, each.Save));
     }
 
     /// <summary>Returns the lost records that the repeat needs and has.</summary>
-    private List<PendingRecord> FindReplaced(ChangeSet save, (object Entity, Repeat Repeat) evidence)
+    private List<PendingRecord> FindReplaced(ChangeSet save, List<EntityEntry> shared)
     {
-        var needed = save.Records.Where(each => each.IsLostIn(session) && each.IsNeededBy(evidence.Repeat)).ToList();
+        var (entity, repeat) = save.Compare(shared, session);
+        var needed = save.Records.Where(each => each.IsLostIn(session) && each.IsNeededBy(repeat)).ToList();
 
         // To discard records is a decision, unless a retry loop then adds only some of them again.
-        if (!needed.Exists(each => Present.Of(each, isExact: false) > 0))
+        if (!needed.Exists(each => Present.Of(each, Likeness.Topic) > 0))
             needed.RemoveAll(static each => each is { Loss: RecordLoss.Discarded, IsEvent: false });
         var wanted = new RecordCounts(save.Records.Where(static each => !each.IsSettled));
+        var replaced = needed.FindAll(each => wanted.Of(each, LikenessOf(each)) <= Present.Of(each, LikenessOf(each)));
 
-        // A record that the work adds again may have a new time or id.
+        // Nothing shows which records belong to a part of the entities, as when a batch is split.
+        var isPart = shared.Count < save.EntityCount;
+        var hasSome = isPart && needed.Exists(each => Present.Of(each, Likeness.Key) > 0);
         Missing.AddRange(
-            from record in needed
-            let isExact = record.IsEvent && record.Session == session
-            where wanted.Of(record, isExact) > Present.Of(record, isExact)
-            select record
+            needed
+                .Except(replaced)
+                .Where(each => !isPart || LikenessOf(each) == Likeness.Content || (each.IsEvent && !hasSome))
         );
         return Missing is [var first, ..]
             ? throw new InvalidOperationException(
-                $"A {evidence.Entity.GetType().Name} would be saved without a record for topic {OutboxTable.TopicOf(first.Row)}, which an earlier save of it had, and which was dropped or rolled back. Call ChangeTracker.Clear(), and repeat all the work with new entities. If it needs no such record, reload it first."
+                $"A {entity.GetType().Name} would be saved without a record for topic {OutboxTable.TopicOf(first.Row)}, which an earlier save of it had, and which was dropped or rolled back. Call ChangeTracker.Clear(), and repeat all the work with new entities. If it needs no such record, reload it first."
             )
-            : needed;
+            : replaced;
     }
 
-    /// <summary>Counts the records that have a record's topic, or also its key and value.</summary>
+    /// <summary>A record that the work adds again may have a new time or id.</summary>
+    private Likeness LikenessOf(PendingRecord record) =>
+        !record.IsEvent ? Likeness.Topic
+        : record.Session == session && (record.IsCollected || record.PrecedesTransaction || record.PrecedesSavepoint)
+            ? Likeness.Content
+        : Likeness.Key;
+
+    /// <summary>Counts the records that are like a record.</summary>
     private sealed class RecordCounts(IEnumerable<PendingRecord> records)
     {
-        private readonly ILookup<string, Row> _byTopic = records
-            .Select(static each => each.Row)
-            .ToLookup(OutboxTable.TopicOf);
+        private readonly Dictionary<Likeness, Dictionary<string, int>> _counts = [];
 
-        private ILookup<string, Row> ByContent =>
-            field ??= _byTopic.SelectMany(static each => each).ToLookup(OutboxTable.ContentOf);
-
-        internal int Of(PendingRecord record, bool isExact) =>
-            (
-                isExact ? ByContent[OutboxTable.ContentOf(record.Row)] : _byTopic[OutboxTable.TopicOf(record.Row)]
-            ).Count();
+        internal int Of(PendingRecord record, Likeness likeness)
+        {
+            if (!_counts.TryGetValue(likeness, out var counts))
+                _counts[likeness] = counts = records
+                    .CountBy(each => OutboxTable.Describe(each.Row, likeness))
+                    .ToDictionary();
+            return counts.GetValueOrDefault(OutboxTable.Describe(record.Row, likeness));
+        }
     }
 }

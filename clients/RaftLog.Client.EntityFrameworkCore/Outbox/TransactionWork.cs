@@ -43,11 +43,8 @@ internal sealed class TransactionWork(DbContext context, object transaction)
             return false;
 
         // A repeated record may have a new time or id.
-        var isRepeat =
-            _strategy is not null && _strategy == earlier._strategy
-                ? OutboxTable.TopicOf(record.Row) == OutboxTable.TopicOf(undone.Row)
-                : OutboxTable.ContentOf(record.Row) == OutboxTable.ContentOf(undone.Row);
-        return isRepeat
+        var likeness = _strategy is not null && _strategy == earlier._strategy ? Likeness.Topic : Likeness.Content;
+        return OutboxTable.Describe(record.Row, likeness) == OutboxTable.Describe(undone.Row, likeness)
             && (
                 earlier._trackedEntity is { } sample
                     ? context.TrackedEntities().Any(each => each == sample)

@@ -10,6 +10,8 @@ namespace RaftLog.Client.Tests.EntityFrameworkCore;
 /// <summary>Retries that save an entity instance again, although its first attempt has taken its event.</summary>
 public class RepeatedEntityTests
 {
+    private readonly Faults _faults = new();
+
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     /// <summary>A way in which the first attempt ends.</summary>
@@ -113,7 +115,7 @@ public class RepeatedEntityTests
             var conflicting = shop.Update(new Account { Id = 2 });
             await Task.WhenAll(Faults.AddRecordAsync(shop, 1), Faults.AddRecordAsync(shop, 2));
             await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => shop.SaveChangesAsync(Ct));
-            conflicting.State = EntityState.Detached;
+            conflicting.State = EntityState.Added;
 
             shop.DiscardRecords();
             for (var unit = 1; unit <= added; unit++)
@@ -138,6 +140,32 @@ public class RepeatedEntityTests
             second.Update(cached);
 
             Assert.Equal(1, await second.SaveChangesAsync(Ct));
+        });
+
+    [Fact]
+    public Task A_failed_batch_can_be_saved_row_by_row() => RunAsync(["k:1"], async (first, second) =>
+        {
+            var account = first.Add(new Account { Id = 1 }).Entity;
+            first.Update(new Account { Id = 2 });
+            await Task.WhenAll(Faults.AddRecordAsync(first, 1), Faults.AddRecordAsync(first, 2));
+            await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => first.SaveChangesAsync(Ct));
+
+            second.Add(account);
+            await Faults.AddRecordAsync(second, 1);
+
+            Assert.Equal(2, await second.SaveChangesAsync(Ct));
+        });
+
+    [Fact]
+    public Task A_delegate_that_fails_before_its_save_does_not_store_its_record_twice() =>
+        RunAsync([], async (shop, _) =>
+        {
+            await Faults.AddRecordAsync(shop, 1);
+            await Assert.ThrowsAnyAsync<Exception>(() => shop.Database.ExecuteSqlRawAsync("no statement", Ct));
+
+            await Faults.AddRecordAsync(shop, 1);
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
         });
 
     [Fact]
@@ -213,7 +241,7 @@ public class RepeatedEntityTests
     }
 
     /// <summary>Saves a new entity with a record that a unit of work has collected, and does not commit.</summary>
-    private static async Task<Account> FailAsync(Shop shop, Ending ending)
+    private async Task<Account> FailAsync(Shop shop, Ending ending)
     {
         var account = shop.Add(new Account { Id = 1 }).Entity;
         await shop.Database.OpenConnectionAsync(Ct);
@@ -223,8 +251,7 @@ public class RepeatedEntityTests
                 : await shop.Database.BeginTransactionAsync(Ct);
         await using var joined = await JoinAsync(transaction as System.Data.Common.DbTransaction);
         await Faults.AddRecordAsync(shop, 1);
-        if (ending == Ending.FailedSave)
-            shop.Update(new Account { Id = 2 });
+        _faults.Next = ending == Ending.FailedSave ? Fault.Statement : Fault.None;
         Assert.Equal(
             ending == Ending.FailedSave,
             await Record.ExceptionAsync(() => shop.SaveChangesAsync(Ct)) is not null
@@ -235,10 +262,13 @@ public class RepeatedEntityTests
             foreign is null ? null : await shop.Database.UseTransactionAsync(foreign, Ct);
     }
 
-    private static async Task RunAsync(string[] published, Func<Shop, Shop, Task> work)
+    private async Task RunAsync(string[] published, Func<Shop, Shop, Task> work)
     {
         await using var scene = await Scene.StartAsync();
-        var writer = await scene.StartInstanceAsync(static o => o.RunsRelay = false);
+        var writer = await scene.StartInstanceAsync(
+            static o => o.RunsRelay = false,
+            database: o => o.AddInterceptors(_faults)
+        );
         await using (var first = writer.Services.CreateAsyncScope())
         await using (var second = writer.Services.CreateAsyncScope())
         {
