@@ -7,7 +7,10 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
-/// <summary>The application's changes in one save with records, and what has become of them since.</summary>
+/// <summary>
+/// The application's changes in one save with records, and what has become of them since. A save that commits by itself
+/// never reads them.
+/// </summary>
 /// <param name="context">The context.</param>
 /// <param name="session">Identifies this use of the context.</param>
 /// <param name="ignoresTimes">True if the context may stamp new times before a repeat is compared.</param>
@@ -54,13 +57,6 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
         return Records.Any(each => each.IsLostIn(other) && !(isShared && each is { IsStored: true, Loss: null }));
     }
 
-    /// <summary>Reads the changes, including those that the save's interceptors have made.</summary>
-    internal ChangeSet Refresh()
-    {
-        SetStates(StatesOf(ChangesOf(context)));
-        return this;
-    }
-
     /// <summary>Call after a save that can be repeated, and before one that can roll back.</summary>
     internal void CopyValues()
     {
@@ -89,12 +85,9 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
     internal object? FindDifference()
     {
         var states = StatesOf(ChangesOf(context));
-        var withdrawn = _states.FirstOrDefault(each => !IsSame(each.Key, each.Value)).Key;
-
-        // Without copied values, this save may still be running, and its interceptors may add changes.
         return _values is null
-            ? withdrawn
-            : withdrawn
+            ? null
+            : _states.FirstOrDefault(each => !IsSame(each.Key, each.Value)).Key
                 ?? states.Keys.FirstOrDefault(entity => !_states.ContainsKey(entity))
                 ?? _values.FirstOrDefault(each => Differs(each.Value, each.Value.Entry)).Key;
 

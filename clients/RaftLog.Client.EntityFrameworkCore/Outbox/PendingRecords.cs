@@ -144,8 +144,6 @@ internal sealed class PendingRecords(DbContext context)
         CollectAdded();
         if (CurrentTransaction is not null)
             _attempt?.Changes?.CopyValues();
-        else if (_records.Exists(static each => each.IsCollected))
-            _attempt?.Changes?.Refresh();
         if (_records.Exists(static each => !each.IsAttempted))
             throw InDoubt(AddedSince);
         var check = new RepeatCheck(context, _session, _records.Concat(_saved));
@@ -531,7 +529,7 @@ internal sealed class PendingRecords(DbContext context)
     private Attempt NewSave()
     {
         WatchStates();
-        return new(CurrentTransaction, new ChangeSet(context, _session, ignoresTimes: _overridesSave).Refresh());
+        return new(CurrentTransaction, new ChangeSet(context, _session, ignoresTimes: _overridesSave));
     }
 
     /// <param name="Transaction">The transaction in which it ran; null for none.</param>
