@@ -253,7 +253,12 @@ public class MirrorCheckpointTests
         await pair.AtTarget.DoAsync("mirror promote kafka --force --yes");
 
         Assert.Equal(
-            new Dictionary<TopicPartition, long> { [new("orders", 0)] = 1, [new("orders", 2)] = 0 },
+            new Dictionary<TopicPartition, long>
+            {
+                [new("orders", 0)] = 1,
+                [new("orders", 1)] = 0,
+                [new("orders", 2)] = 0,
+            },
             await pair.Target.Client.Admin.ListGroupOffsetsAsync("billing", Ct)
         );
     }
