@@ -1,5 +1,4 @@
 using System.Collections.ObjectModel;
-using RaftLog.Coordination.ConsumerGroups.Consumer;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
@@ -72,24 +71,6 @@ internal sealed class OffsetFence(GroupContext context)
     internal bool IsRejoining(string groupId, string memberId) =>
         _groups.GetValueOrDefault(groupId)?.RejectedMembers.Contains(memberId) == true;
 
-    /// <summary>Stores that a rejoined member has fetched its offsets, so that its old batch has ended.</summary>
-    internal void DecideBatchEnded(in GroupCaller caller, string groupId, string? memberId)
-    {
-        if (context.Find<ConsumerGroup>(groupId) is not { } group)
-            return;
-        var client = (caller.ClientHost, caller.ClientId);
-        var member = string.IsNullOrEmpty(memberId)
-            ? group.Members.FirstOrDefault(each =>
-                each.Metadata.RejoinedAtMs is not null && (each.Metadata.ClientHost, each.Metadata.ClientId) == client
-            )
-            : group.Find(memberId);
-        if (member is not { Metadata.RejoinedAtMs: not null })
-            return;
-        var record = new ConsumerMemberRecord(groupId, member.Id, member.Metadata with { RejoinedAtMs = null });
-        context.Decision.Append(record);
-        group.Replay(record);
-    }
-
     /// <summary>Returns the partitions whose fenced offsets a commit would advance.</summary>
     internal IReadOnlyList<TopicPartition> ListAdvanced(OffsetCommitRequest request) =>
         _groups.ContainsKey(request.GroupId)
@@ -159,7 +140,7 @@ internal sealed class OffsetFence(GroupContext context)
         long nowMs
     ) =>
         memberId is not null
-        && context.Find<ConsumerGroup>(key.GroupId)?.Find(memberId) is { Metadata: var member }
+        && context.Find<Group>(key.GroupId)?.FindRejoined(memberId) is { } member
         && nowMs - member.RejoinedAtMs < member.RebalanceTimeoutMs
         && context.Offsets.Find(key.GroupId, key.Topic, key.Partition) is { } stored
         && commit.CommittedOffset > stored.Position

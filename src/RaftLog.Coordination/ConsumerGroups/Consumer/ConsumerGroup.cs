@@ -83,6 +83,24 @@ internal sealed class ConsumerGroup(string id) : Group(id)
 
     internal ConsumerMember? Find(string memberId) => _members.GetValueOrDefault(memberId);
 
+    internal override ConsumerMemberMetadata? FindRejoined(string memberId) =>
+        Find(memberId)?.Metadata is { RejoinedAtMs: not null } metadata ? metadata : null;
+
+    internal override void EndRejoin(in GroupCaller caller, string? memberId, GroupDecision decision)
+    {
+        var client = (caller.ClientHost, caller.ClientId);
+        var member = string.IsNullOrEmpty(memberId)
+            ? Members.FirstOrDefault(each =>
+                each.Metadata.RejoinedAtMs is not null && (each.Metadata.ClientHost, each.Metadata.ClientId) == client
+            )
+            : Find(memberId);
+        if (member is not { Metadata.RejoinedAtMs: not null })
+            return;
+        var record = new ConsumerMemberRecord(Id, member.Id, member.Metadata with { RejoinedAtMs = null });
+        decision.Append(record);
+        Replay(record);
+    }
+
     internal ConsumerMember? FindStatic(string instanceId) =>
         _staticMembers.TryGetValue(instanceId, out var memberId) ? _members.GetValueOrDefault(memberId) : null;
 
