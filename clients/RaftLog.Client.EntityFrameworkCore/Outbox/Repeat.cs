@@ -12,6 +12,6 @@ internal enum Repeat
     /// <summary>The entity is saved again with the same values.</summary>
     Values,
 
-    /// <summary>The same, as an insert or by the same execution strategy, so the earlier save has not committed.</summary>
+    /// <summary>The same, as an insert or by the same execution strategy, so the earlier save is undone.</summary>
     Retry,
 }

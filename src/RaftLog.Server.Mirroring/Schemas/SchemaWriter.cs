@@ -20,7 +20,7 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
     private HashSet<string> _completed = [];
 
     /// <summary>
-    /// False if the source may ever have lost schemas. Then only a target that was in sync loses versions or its config.
+    /// False if the source may ever have lost schemas. Then a target loses nothing until it is in sync.
     /// </summary>
     internal bool IsSourceIntact { get; set; }
 
@@ -98,7 +98,7 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
         return conflicts;
     }
 
-    /// <summary>Returns the requests that replace the list of subjects, and each subject's versions and config.</summary>
+    /// <summary>Returns the requests that replace the subjects, and each subject's versions and config.</summary>
     private IEnumerable<(string Subject, RegistryRequest Request)> ListReplacements(
         RegistryContents contents,
         List<string> failedSubjects
