@@ -34,7 +34,12 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
     /// <summary>Other threads may read the records through a shared entity.</summary>
     internal ConcurrentQueue<PendingRecord> Records { get; } = [];
 
-    internal int EntityCount => _states.Count;
+    internal bool HasFailed { get; set; }
+
+    /// <summary>The number of entities that interceptors have added, such as audit rows. Each attempt has new ones.</summary>
+    internal int IncidentalCount { get; set; }
+
+    internal int EntityCount => _states.Count - IncidentalCount;
 
     internal void Add(PendingRecord record)
     {
@@ -54,7 +59,22 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
     internal bool HasLostRecords(DbContext saving, object other)
     {
         var isShared = _shared is not null && _shared == saving.Database.CurrentTransaction?.GetDbTransaction();
-        return Records.Any(each => each.IsLostIn(other) && !(isShared && each is { IsStored: true, Loss: null }));
+        return Records.Any(each =>
+            each.IsLostIn(other) && !(isShared && each is { IsStored: true, Loss: null } && IsOpen())
+        );
+
+        // A provider may use the object of a transaction again.
+        bool IsOpen()
+        {
+            try
+            {
+                return context.Database.CurrentTransaction?.TransactionId == _transaction;
+            }
+            catch (ObjectDisposedException)
+            {
+                return false;
+            }
+        }
     }
 
     /// <summary>Call after a save that can be repeated, and before one that can roll back.</summary>
@@ -72,12 +92,16 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
     }
 
     /// <summary>A reloaded entity that is modified again has its old state, but another change.</summary>
-    /// <remarks><c>Attach</c> changes the state as a reload does, but no value.</remarks>
-    internal void OnWithdrawn(EntityEntry entry)
+    /// <remarks>Call before the state changes. Unlike <c>Attach</c>, a reload has set the original values by then.</remarks>
+    internal void OnWithdrawn(EntityEntry entry, EntityState next)
     {
-        if (entry.State == EntityState.Detached)
+        if (next == EntityState.Detached)
             _detached = _detached.Add(entry.Entity);
-        else if (_values?.GetValueOrDefault(entry.Entity) is not { } values || Differs(values, entry))
+        else if (
+            _values?.GetValueOrDefault(entry.Entity) is not { } values
+            || Differs(values, entry)
+            || (HasFailed && values.HadOriginalValues && !EntityValues.HasDistinctOriginals(entry))
+        )
             _reloaded = _reloaded.Add(entry.Entity);
     }
 
@@ -105,7 +129,7 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
             .Select(entry =>
                 // Unrelated contexts may update one cached instance as a part of their graphs.
                 other != session
-                && shared.Count < _states.Count
+                && shared.Count < EntityCount
                 && _states.GetValueOrDefault(entry.Entity) != EntityState.Added
                     ? (entry.Entity, Repeat: Repeat.None)
                     : (entry.Entity, Repeat: Compare(entry, other))

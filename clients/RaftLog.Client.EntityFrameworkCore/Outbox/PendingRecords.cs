@@ -47,6 +47,9 @@ internal sealed class PendingRecords(DbContext context)
     private object _session = new();
     private Attempt? _attempt;
 
+    /// <summary>The number of entities that the interceptors of the last save have added.</summary>
+    private int _incidental;
+
     /// <summary>True from the end of a save's hook until the end of that save.</summary>
     private bool _hasCollected;
 
@@ -130,7 +133,8 @@ internal sealed class PendingRecords(DbContext context)
             record.Join(_attempt!.Changes!); // A save with records has changes.
         }
 
-        _hasCollected = false;
+        (_hasCollected, _incidental) = (false, 0);
+        WatchStates();
 
         // Unlike the interceptor's method, the event includes concurrency conflicts. A pool removes the handlers.
         context.SaveChangesFailed -= OnSaveFailed;
@@ -142,13 +146,13 @@ internal sealed class PendingRecords(DbContext context)
     internal void EndCollection()
     {
         CollectAdded();
+        _attempt?.Changes?.IncidentalCount = _incidental;
         if (CurrentTransaction is not null)
             _attempt?.Changes?.CopyValues();
         if (_records.Exists(static each => !each.IsAttempted))
             throw InDoubt(AddedSince);
         var check = new RepeatCheck(context, _session, _records.Concat(_saved));
         _missed = check.Missing;
-        WatchStates();
         check.Run();
         _hasCollected = true;
         if (_records.Count > 0 && context.Database.AutoTransactionBehavior == AutoTransactionBehavior.Never)
@@ -201,8 +205,10 @@ internal sealed class PendingRecords(DbContext context)
         _hasCollected = false;
         RestoreBehavior();
         CollectAdded();
-        if (_records.Count > 0)
-            _attempt?.Changes?.CopyValues();
+        if (_records.Count == 0 || _attempt?.Changes is not { } changes)
+            return;
+        changes.CopyValues();
+        changes.HasFailed = true;
     }
 
     internal void FailSave()
@@ -342,10 +348,6 @@ internal sealed class PendingRecords(DbContext context)
                 .Where(each => !each.IsStored && !each.IsRolledBack && !(hasFailed && each.IsAttempted))
                 .Select(static each => each.Row),
         ];
-
-        // A provider may use the object of a transaction again.
-        foreach (var record in _records.Concat(_saved).Where(static each => each.StoredIn is Guid))
-            record.Loss ??= RecordLoss.Dropped;
         _records.Clear();
         _saved.Clear();
         _dropped.Clear();
@@ -452,12 +454,18 @@ internal sealed class PendingRecords(DbContext context)
 
     private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs e) => FailSave();
 
-    private void OnStateChanged(object? sender, EntityStateChangedEventArgs e)
+    private void OnTracked(object? sender, EntityTrackedEventArgs e)
+    {
+        if (IsInSave && e.Entry.State == EntityState.Added && e.Entry.Metadata.Name != OutboxTable.Name)
+            _incidental++;
+    }
+
+    private void OnStateChanging(object? sender, EntityStateChangingEventArgs e)
     {
         if (
             e
                 is not {
-                    OldState: EntityState.Added or EntityState.Modified,
+                    OldState: EntityState.Added or EntityState.Modified or EntityState.Deleted,
                     NewState: EntityState.Unchanged or EntityState.Detached
                 }
             || e.Entry.Metadata.Name == OutboxTable.Name
@@ -465,7 +473,7 @@ internal sealed class PendingRecords(DbContext context)
         )
             return;
         foreach (var save in EntityHistory.Of(e.Entry.Entity))
-            save.OnWithdrawn(e.Entry);
+            save.OnWithdrawn(e.Entry, e.NewState);
     }
 
     /// <summary>
@@ -478,10 +486,11 @@ internal sealed class PendingRecords(DbContext context)
         {
             if (IsTracked(record))
                 return false;
+            var isAccepted = EntryOf(record).State == EntityState.Unchanged;
             EntryOf(record).State = EntityState.Detached;
             if (!record.IsStored)
                 Drop(record, CurrentTransaction is Guid id && BelongsTo(record, id) ? id : null);
-            else if (record.StoredIn is Guid stored && stored == _committing)
+            else if (isAccepted && record.StoredIn is Guid stored && stored == _committing)
                 record.Settle(); // AcceptAllChanges follows a commit that the application has verified.
             else if (record.StoredIn is not null)
                 _saved.Add(record);
@@ -519,16 +528,17 @@ internal sealed class PendingRecords(DbContext context)
             : null;
     }
 
-    /// <summary>A pool removes the handler.</summary>
+    /// <summary>A pool removes the handlers.</summary>
     private void WatchStates()
     {
-        context.ChangeTracker.StateChanged -= OnStateChanged;
-        context.ChangeTracker.StateChanged += OnStateChanged;
+        context.ChangeTracker.StateChanging -= OnStateChanging;
+        context.ChangeTracker.StateChanging += OnStateChanging;
+        context.ChangeTracker.Tracked -= OnTracked;
+        context.ChangeTracker.Tracked += OnTracked;
     }
 
     private Attempt NewSave()
     {
-        WatchStates();
         return new(CurrentTransaction, new ChangeSet(context, _session, ignoresTimes: _overridesSave));
     }
 

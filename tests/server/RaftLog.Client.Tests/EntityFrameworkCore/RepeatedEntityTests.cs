@@ -169,6 +169,29 @@ public class RepeatedEntityTests
         });
 
     [Fact]
+    public Task A_reload_counts_although_the_other_writer_has_stored_the_same_values() =>
+        RunAsync(["k:2"], async (shop, other) =>
+        {
+            var account = shop.Add(new Account { Id = 1 });
+            await shop.SaveChangesAsync(Ct);
+            await other.Accounts.ExecuteUpdateAsync(
+                static set =>
+                    set.SetProperty(each => each.Entries, "9").SetProperty(each => each.Version, Guid.NewGuid()),
+                Ct
+            );
+            account.Entity.Entries = "9";
+            _faults.Events.Enqueue(1);
+            await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => shop.SaveChangesAsync(Ct));
+
+            await account.ReloadAsync(Ct);
+            shop.DiscardRecords();
+            account.Entity.Entries = "8";
+            _faults.Events.Enqueue(2);
+
+            Assert.Equal(2, await shop.SaveChangesAsync(Ct));
+        });
+
+    [Fact]
     public Task Attaching_an_entity_again_is_no_reload() => RunAsync(["k:1"], async (shop, other) =>
         {
             var account = shop.Update(new Account { Id = 1, Entries = "paid" });
