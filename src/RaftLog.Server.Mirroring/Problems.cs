@@ -303,7 +303,7 @@ internal static class Problems
         Error(
             "sourceAhead",
             "The source has records that were not copied before the promotion.",
-            "Find their producer, and move it here. 'raftlog mirror status --partitions' shows their offsets; 'raftlog topic copy --from' appends them."
+            "Find their producer, and move it here. 'raftlog mirror status --partitions' shows their offsets; 'raftlog topic copy --from' appends them. If the source had lost copied records, start at the first offset that it lost."
         );
 
     internal static bool HasErrors(IEnumerable<MirrorProblem> problems) =>
@@ -355,7 +355,7 @@ internal static class Problems
     internal static MirrorProblem RetentionDisabled(string earlier) =>
         Warning(
             "retentionDisabled",
-            $"The topic may be the last copy of records that the source has lost, so the promotion disables its retention. It had {earlier}.",
+            $"The topic may be the last copy of records that its retention would delete at once, so the promotion disables that. It had {earlier}.",
             "Once the old records are processed or saved, set the retention again with 'raftlog topic config set'."
         );
 

@@ -262,6 +262,7 @@ internal sealed class RegistryService(
                 Workers = _workers,
                 ClusterId = services.Cluster.ClusterId,
                 History = SchemaDecisions.HistoryOf(services.Cluster.Image),
+                TopicId = services.Cluster.Image.TopicsByName.GetValueOrDefault(TopicNames.Schemas)?.Id,
                 RecentIds = new(services.Cluster, services.Time),
                 NowMs = services.Now.UnixMs,
                 CheckFormatLevel = services.Cluster.Image.CheckFormatLevel,

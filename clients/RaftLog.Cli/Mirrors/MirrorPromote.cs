@@ -259,6 +259,13 @@ internal sealed class MirrorPromote : Verb
                 "",
                 .. Table.Format(rows, isWide: true),
             ]);
+        if (
+            request.Force
+            && receipt.Problems.Any(static each => each.Code is "diverged" or "recreated" or "sourceBehind")
+        )
+            lines.Add(
+                "Where the source has lost or replaced records, it reuses offsets below END. Save its records from the first offset that it lost, or from its start."
+            );
         if (report.Aborted.Count > 0)
             lines.AddRange([
                 "",

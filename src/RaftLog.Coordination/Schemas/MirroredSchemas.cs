@@ -24,13 +24,20 @@ public static class MirroredSchemas
     /// <param name="registration">Has the id and the version number.</param>
     /// <param name="source">The mirror's source.</param>
     /// <param name="isDeleted">True if the version is soft-deleted.</param>
+    /// <param name="keeps">True if copied versions stay although the source lacks them.</param>
     /// <exception cref="RegistryException">The id has another schema here.</exception>
-    public static SchemaDecision<bool> Copy(SchemaImage image, Registration registration, string source, bool isDeleted)
+    public static SchemaDecision<bool> Copy(
+        SchemaImage image,
+        Registration registration,
+        string source,
+        bool isDeleted,
+        bool keeps = false
+    )
     {
         if (ContentOf(image, registration) is not var (key, id, records))
             return new([], false);
         if (image.Find(key) is { } replaced && replaced.Id != id)
-            records.AddRange(Archive(image, key, replaced.Id, source));
+            records.AddRange(Archive(image, key, replaced.Id, keeps ? null : source));
         var version = new StoredVersion(id, isDeleted, source);
         if (image.Find(key) != version)
             records.Add(new SchemaVersionRecord(key, version));
@@ -146,12 +153,19 @@ public static class MirroredSchemas
     /// Moves a version to the <see cref="SchemaArchive"/>. A schema whose references are rewritten gets fingerprints of
     /// its own, because the same text with the old references now has another meaning.
     /// </summary>
-    private static IEnumerable<SchemaRecord> Archive(SchemaImage image, SubjectVersion key, int id, string source)
+    private static IEnumerable<SchemaRecord> Archive(
+        SchemaImage image,
+        SubjectVersion key,
+        int id,
+        string? removingSource
+    )
     {
         var archive = ArchiveKeyOf(image, key.Subject, id);
 
-        // The source has deleted the copied referrers, so this pass deletes them too.
-        var isReferenced = image.ReferrersOf(key, withDeleted: false).Any(each => image.Find(each)?.Mirror != source);
+        // A pass that follows removals deletes the copied referrers too.
+        var isReferenced = image
+            .ReferrersOf(key, withDeleted: false)
+            .Any(each => removingSource is null || image.Find(each)?.Mirror != removingSource);
         yield return new SchemaVersionRecord(archive, new(id, Deleted: !isReferenced));
         foreach (var referrer in image.ReferrersOf(key, withDeleted: true).Select(image.IdOf).Distinct().Order())
         {

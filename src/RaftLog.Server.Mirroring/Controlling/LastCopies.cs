@@ -5,47 +5,69 @@ using RaftLog.Coordination.Metadata.Records;
 namespace RaftLog.Server.Mirroring.Controlling;
 
 /// <summary>
-/// The promoted topics whose records the source has lost. Their retention was suspended, and its config may come from
-/// a rolled-back source, so it could delete the last copy at once.
+/// The topics of a forced promotion whose retention could delete the last copy at once. Either it would delete every
+/// record, or the source has lost records, so that its config may be a rolled-back one.
 /// </summary>
-/// <param name="promoted">The topics of a promotion.</param>
+/// <param name="promoted">The topics of the promotion.</param>
 /// <param name="problems">The promotion's problems.</param>
-internal sealed class LastCopies(IEnumerable<TopicImage> promoted, IEnumerable<MirrorProblem> problems)
+/// <param name="reports">The leaders' reports.</param>
+internal sealed class LastCopies(
+    List<TopicImage> promoted,
+    List<MirrorProblem> problems,
+    MirrorReports reports,
+    MirrorServices services
+)
 {
     private const string Unlimited = "-1";
 
-    private readonly List<TopicImage> _topics =
+    private readonly HashSet<string> _lost =
     [
-        .. promoted
-            .IntersectBy(
-                problems
-                    .Where(Problems.IsLossAtSource)
-                    .SelectMany(static each => each.Resources)
-                    .Select(static partition => partition[..partition.LastIndexOf('-')]),
-                static topic => topic.Name
-            )
-            .Where(static topic =>
-                topic.Configs.GetValueOrDefault(TopicConfigs.CleanupPolicy) != "compact" && !ChangesOf(topic).IsEmpty
-            ),
+        .. problems.Where(Problems.IsLossAtSource).SelectMany(static each => each.Resources),
     ];
 
     internal IEnumerable<MirrorProblem> Warnings =>
-        from topic in _topics
-        let earlier = ChangesOf(topic)
-            .Select(each => $"{each.Name}={topic.Configs.GetValueOrDefault(each.Name, "the default")}")
+        from topic in Topics
+        let earlier = LimitsOf(topic).Select(static each => $"{each.Name}={each.Value}")
         select Problems.RetentionDisabled(string.Join(", ", earlier)).For(topic.Name);
+
+    private List<TopicImage> Topics =>
+        field ??= promoted.FindAll(topic =>
+            !LimitsOf(topic).IsEmpty && topic.Partitions.Any(each => IsAtRisk(topic, each.Index))
+        );
 
     /// <summary>Returns the records that disable the retention of the topics that still exist.</summary>
     internal IEnumerable<MetadataRecord> RecordsFor(MetadataImage image) =>
-        from topic in _topics
+        from topic in Topics
         where image.TopicsById.ContainsKey(topic.Id)
-        select new SetTopicConfigsRecord(topic.Id, ChangesOf(topic));
+        select new SetTopicConfigsRecord(
+            topic.Id,
+            [.. LimitsOf(topic).Select(static each => each with { Value = Unlimited })]
+        );
 
-    private static ImmutableArray<ConfigChange> ChangesOf(TopicImage topic) =>
+    private bool IsAtRisk(TopicImage topic, int partition)
+    {
+        var (name, retentionMs) = (
+            new TopicPartition(topic.Name, partition),
+            SettingsOf(topic).Get(TopicConfigs.RetentionMs)
+        );
+        var copy = reports[name];
+        return _lost.Contains($"{name}")
+            || copy.State == MirrorCondition.Failed
+            || (
+                copy.State != MirrorCondition.Copying
+                && retentionMs >= 0
+                && services.NowMs - copy.CompleteAt > retentionMs
+            );
+    }
+
+    private TopicSettings SettingsOf(TopicImage topic) =>
+        services.Cluster.Configs.TopicSettings(services.Cluster.Image, topic);
+
+    private ImmutableArray<ConfigChange> LimitsOf(TopicImage topic) =>
         [
-            .. from name in (string[])[TopicConfigs.RetentionMs, TopicConfigs.RetentionBytes]
-            where
-                topic.Configs.GetValueOrDefault(name, name == TopicConfigs.RetentionBytes ? Unlimited : "") != Unlimited
-            select new ConfigChange(name, Unlimited),
+            .. from config in (TopicConfig<long>[])[TopicConfigs.RetentionMs, TopicConfigs.RetentionBytes]
+            let limit = SettingsOf(topic).Get(config)
+            where limit >= 0 && SettingsOf(topic).DropsSegmentsByRetention
+            select new ConfigChange(config, $"{limit}"),
         ];
 }

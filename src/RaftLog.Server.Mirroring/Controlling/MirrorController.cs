@@ -90,7 +90,12 @@ internal sealed class MirrorController(
             : new Promotion.Sample([], [], [], [NotConfigured(name)]);
         var isApplied = !promotion.DryRun && (promotion.Force || !Problems.HasErrors(sample.Problems));
         var topics = MirrorDecisions.TopicsToPromote(services.Cluster.Image, name, patterns);
-        var lastCopies = new LastCopies(promotion.Force ? topics : [], sample.Problems);
+        var lastCopies = new LastCopies(
+            promotion.Force ? topics : [],
+            sample.Problems,
+            promotion.Force ? await calls.GatherAsync(ct) : new([], []),
+            services
+        );
         sample.Problems.AddRange(lastCopies.Warnings);
         if (isApplied)
         {

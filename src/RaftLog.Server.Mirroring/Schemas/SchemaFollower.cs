@@ -173,11 +173,7 @@ internal sealed class SchemaFollower(
         if (Interlocked.Exchange(ref _hadOutage, false) || cache.SourceHistory != identity.History)
         {
             cache.Writer.Distrust();
-            (cache.SourceHistory, cache.NextScanMs, cache.Writer.IsSourceIntact) = (
-                identity.History,
-                0,
-                identity.History == ""
-            );
+            (cache.SourceHistory, cache.NextScanMs) = (identity.History, 0);
         }
 
         // A registry that does not report its highest id is scanned in every pass. Most have the id 1.

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.WebUtilities;
 using RaftLog.Admin.Registries;
 using RaftLog.Coordination.Schemas;
 using RaftLog.Server.SchemaRegistry;
@@ -15,14 +16,11 @@ namespace RaftLog.Server.Mirroring.Schemas;
 /// <param name="send">Executes a request, and throws <see cref="RegistryException"/> if it fails.</param>
 internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, CancellationToken, Task> send)
 {
-    /// <summary>The targets that have equalled the source's since it may last have lost schemas.</summary>
+    /// <summary>
+    /// The targets that were in sync since the source may last have lost schemas. Only they follow removals.
+    /// </summary>
     private readonly HashSet<string> _inSync = [];
     private HashSet<string> _completed = [];
-
-    /// <summary>
-    /// False if the source may ever have lost schemas. Then a target loses nothing until it is in sync.
-    /// </summary>
-    internal bool IsSourceIntact { get; set; }
 
     /// <summary>Call if the source may have lost schemas. The next contents must be read in full.</summary>
     internal void Distrust() => _inSync.Clear();
@@ -46,15 +44,20 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
                     problems.Add(
                         Problems.SchemaRejected($"It references {missing}, which is not copied.").For(version.Subject)
                     );
-                else if (await TrySendAsync(version.Subject, RequestFor("PUT", version)))
+                else if (
+                    await TrySendAsync(
+                        version.Subject,
+                        RequestFor("PUT", version),
+                        keeps: !_inSync.Contains(TargetOf("subjects"))
+                    )
+                )
                     stored.Add(version.Key);
             }
 
             var failed = problems.SelectMany(static each => each.Resources).ToList();
             foreach (var (subject, request) in ListReplacements(contents, failed))
             {
-                var keeps = !IsSourceIntact && !_inSync.Contains(request.Target);
-                if (await TrySendAsync(subject, request, keeps))
+                if (await TrySendAsync(subject, request, keeps: !_inSync.Contains(request.Target)))
                     _inSync.Add(request.Target);
             }
         }
@@ -69,7 +72,14 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
         async Task<bool> TrySendAsync(string subject, RegistryRequest request, bool keeps = false)
         {
             var key = $"{request.Target} {Convert.ToBase64String(SHA256.HashData(request.Body ?? []))}";
-            request = keeps ? new(request.Method, $"{request.Target}?keeps=true", Sender: null, request.Body) : request;
+            request = keeps
+                ? new(
+                    request.Method,
+                    QueryHelpers.AddQueryString(request.Target, "keeps", "true"),
+                    Sender: null,
+                    request.Body
+                )
+                : request;
             if (!_completed.Contains(key) && await FindProblemAsync(request, ct) is { } problem)
             {
                 problems.Add(subject.Length == 0 ? problem : problem.For(subject));
@@ -125,8 +135,10 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
             version.Body
         );
 
+    private string TargetOf(string path) => $"/mirrors/{mirror}/{path}";
+
     private RegistryRequest Request(string method, string path, JsonObject body) =>
-        new(method, $"/mirrors/{mirror}/{path}", Sender: null, Encoding.UTF8.GetBytes(body.ToJsonString()));
+        new(method, TargetOf(path), Sender: null, Encoding.UTF8.GetBytes(body.ToJsonString()));
 
     private async Task<MirrorProblem?> FindProblemAsync(RegistryRequest request, CancellationToken ct)
     {

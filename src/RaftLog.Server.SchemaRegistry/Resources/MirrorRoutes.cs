@@ -106,6 +106,12 @@ internal static class MirrorRoutes
         return image =>
             call.HasMoved(call.Subject)
                 ? MirroredSchemas.CopyId(image, registration)
-                : MirroredSchemas.Copy(image, registration, call.Mirror ?? "", call.Flag("isDeleted"));
+                : MirroredSchemas.Copy(
+                    image,
+                    registration,
+                    call.Mirror ?? "",
+                    call.Flag("isDeleted"),
+                    call.Flag("keeps")
+                );
     }
 }

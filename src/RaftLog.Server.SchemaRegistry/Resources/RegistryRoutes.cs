@@ -71,7 +71,7 @@ internal static class RegistryRoutes
                     ["schema-registry-cluster"] = "schema-registry",
                 },
             },
-            ["history"] = call.History ?? "",
+            ["history"] = $"{call.TopicId:N}{call.History}",
         }),
         new("GET /v1/metadata/version", null, static _ => new JsonObject
         {

@@ -36,11 +36,13 @@ public sealed class StandbyTests
             Assert.Equal(last, await ReadCheckpointAsync(standby));
         });
 
-    [Fact]
-    public Task An_empty_cluster_at_the_address_of_the_primary_deletes_no_subject() =>
+    [Theory]
+    [InlineData(null)]
+    [InlineData("q1Sh-9_ISia_zwGINzRvyQ")]
+    public Task An_empty_cluster_at_the_address_of_the_primary_deletes_no_subject(string? clusterId) =>
         SimulateAsync(async () =>
         {
-            var (primary, standby) = await StartWithRegistryAsync();
+            var (primary, standby) = await StartWithRegistryAsync(clusterId);
             await RegisterAsync(primary, standby);
 
             primary.Kill(1);
@@ -109,12 +111,28 @@ public sealed class StandbyTests
             Assert.Contains(mirrors?.Items[0].Problems ?? [], static each => each.Code == "offsetsOnlyHere");
         });
 
-    [Fact]
-    public Task The_promotion_of_a_topic_that_the_primary_has_deleted_disables_its_retention() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_forced_promotion_disables_a_retention_that_would_delete_the_last_copy(bool isCutOff) =>
         SimulateAsync(async () =>
         {
             var (primary, standby) = await StartMirrorAsync();
+            await primary.Operator.SetConfigAsync(
+                ConfigResourceType.Topic,
+                Orders.Topic,
+                TopicConfigs.RetentionMs,
+                "60000"
+            );
+            await EventuallyAsync(() =>
+                standby.Image(1).TopicsByName[Orders.Topic].Configs.ContainsKey(TopicConfigs.RetentionMs)
+            );
             await primary.Operator.TryDeleteTopicAsync(Orders.Topic);
+            if (isCutOff)
+            {
+                primary.Kill(1);
+                await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(70));
+            }
 
             var problems = await ApplyAsync(standby, "promote", Force);
 
@@ -209,9 +227,11 @@ public sealed class StandbyTests
             Assert.Equal(0, (await standby.Operator.FetchOffsetAsync(Group, Orders)).CommittedOffset);
         });
 
-    private static async Task<(ScenarioCluster Primary, ScenarioCluster Standby)> StartWithRegistryAsync()
+    private static async Task<(ScenarioCluster Primary, ScenarioCluster Standby)> StartWithRegistryAsync(
+        string? clusterId = null
+    )
     {
-        var primary = new ScenarioCluster(1);
+        var primary = new ScenarioCluster(1) { ClusterId = clusterId };
         await primary.StartAsync(1, WithRegistry);
         var standby = new ScenarioCluster(1, source: primary);
         await standby.StartAsync(1, WithRegistry);
