@@ -406,7 +406,8 @@ public class OutageStatusTests
                 : UnderReplicated > 0 ? "under-replicated"
                 : "ok",
                 "leaderless" => Leaderless,
-                "localLeaderless" => Replicas == 3 ? Leaderless : 0,
+                "localLeaderless" => Replicas == 3 && Down != 2 ? Leaderless : 0,
+                "localLeaderUnknown" => Replicas == 3 && Down == 2 ? Leaderless : 0,
                 "underReplicated" => UnderReplicated,
                 "inSync" => InSync,
                 "fullDisks" => FullDisks,

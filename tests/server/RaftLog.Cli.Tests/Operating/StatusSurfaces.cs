@@ -136,6 +136,7 @@ internal sealed class StatusSurfaces : IDisposable
         return
         [
             ("metrics", "localLeaderless", Gauge(scrapes[0], "raftlog_partitions_leaderless")),
+            ("metrics", "localLeaderUnknown", Gauge(scrapes[0], "raftlog_partitions_leader_unknown")),
             (
                 "metrics",
                 "underReplicated",
