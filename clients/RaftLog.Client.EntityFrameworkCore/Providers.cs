@@ -9,6 +9,8 @@ internal static class Providers
 {
     internal static bool IsMySql(this DbContext context) => context.HasProvider("MySql");
 
+    internal static bool IsSqlite(this DbContext context) => context.HasProvider("Sqlite");
+
     internal static bool IsSqlServer(this DbContext context) => context.HasProvider("SqlServer");
 
     /// <summary>True for a deadlock or a serialization failure. Not every MySQL driver sets the SQLSTATE.</summary>

@@ -16,7 +16,7 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 /// <param name="ignoresTimes">True if the context may stamp new times before a repeat is compared.</param>
 internal sealed class ChangeSet(DbContext context, object session, bool ignoresTimes)
 {
-    private static readonly ImmutableHashSet<object> NoEntities = ImmutableHashSet.Create<object>(
+    internal static readonly ImmutableHashSet<object> NoEntities = ImmutableHashSet.Create<object>(
         ReferenceEqualityComparer.Instance
     );
 
@@ -34,12 +34,15 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
     /// <summary>Other threads may read the records through a shared entity.</summary>
     internal ConcurrentQueue<PendingRecord> Records { get; } = [];
 
+    /// <summary>False after a failure that EF Core has not reported, as in its detection of changes.</summary>
+    internal bool HasValues => _values is not null;
+
     internal bool HasFailed { get; set; }
 
-    /// <summary>The number of entities that interceptors have added, such as audit rows. Each attempt has new ones.</summary>
-    internal int IncidentalCount { get; set; }
+    /// <summary>The entities that interceptors have added, such as audit rows. They show no repeat.</summary>
+    internal ImmutableHashSet<object> Incidental { get; set; } = NoEntities;
 
-    internal int EntityCount => _states.Count - IncidentalCount;
+    internal int EntityCount => _states.Count - Incidental.Count(_states.ContainsKey);
 
     internal void Add(PendingRecord record)
     {
@@ -92,35 +95,31 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
     }
 
     /// <summary>A reloaded entity that is modified again has its old state, but another change.</summary>
-    /// <remarks>Call before the state changes. Unlike <c>Attach</c>, a reload has set the original values by then.</remarks>
-    internal void OnWithdrawn(EntityEntry entry, EntityState next)
+    /// <param name="entry">The entity, which is now unchanged or detached.</param>
+    /// <param name="before">Its values just before. Unlike <c>Attach</c>, a reload has set the original ones.</param>
+    internal void OnWithdrawn(EntityEntry entry, EntityValues before)
     {
-        if (next == EntityState.Detached)
+        if (entry.State == EntityState.Detached)
             _detached = _detached.Add(entry.Entity);
-        else if (
-            _values?.GetValueOrDefault(entry.Entity) is not { } values
-            || Differs(values, entry)
-            || (HasFailed && values.HadOriginalValues && !EntityValues.HasDistinctOriginals(entry))
-        )
+        else if (_values?.GetValueOrDefault(entry.Entity) is not { } saved || WasReverted() || WasReloaded(saved))
             _reloaded = _reloaded.Add(entry.Entity);
+
+        bool WasReverted() => before.Differ(entry, allowsStamps: false);
+
+        bool WasReloaded(EntityValues saved) =>
+            !before.HadOriginalValues && (Differs(saved, entry) || (HasFailed && saved.HadOriginalValues));
     }
 
     /// <summary>Returns an entity that the next save would not store as this one; null for an exact repeat.</summary>
     internal object? FindDifference()
     {
         var states = StatesOf(ChangesOf(context));
-        return _values is null
-            ? null
-            : _states.FirstOrDefault(each => !IsSame(each.Key, each.Value)).Key
-                ?? states.Keys.FirstOrDefault(entity => !_states.ContainsKey(entity))
-                ?? _values.FirstOrDefault(each => Differs(each.Value, each.Value.Entry)).Key;
+        return _states.FirstOrDefault(each => !IsSame(each.Key, each.Value)).Key
+            ?? states.Keys.FirstOrDefault(entity => !_states.ContainsKey(entity))
+            ?? _values?.FirstOrDefault(each => Differs(each.Value, each.Value.Entry)).Key;
 
-        // An interceptor may have turned a deletion into an update.
         bool IsSame(object entity, EntityState before) =>
-            !_detached.Contains(entity)
-            && !_reloaded.Contains(entity)
-            && states.GetValueOrDefault(entity) is var now
-            && (now == before || (before, now) is (EntityState.Deleted, EntityState.Modified));
+            !_detached.Contains(entity) && !_reloaded.Contains(entity) && states.GetValueOrDefault(entity) == before;
     }
 
     /// <summary>Returns the strongest evidence among the entities that a later save shares with this one.</summary>
@@ -143,7 +142,7 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
 
     private void SetStates(Dictionary<object, EntityState> states)
     {
-        foreach (var entity in states.Keys.Where(each => !_states.ContainsKey(each)))
+        foreach (var entity in states.Keys.Where(each => !_states.ContainsKey(each) && !Incidental.Contains(each)))
             EntityHistory.Add(entity, this);
         foreach (var entity in _states.Keys.Where(each => !states.ContainsKey(each)))
             EntityHistory.Remove(entity, this);
@@ -152,10 +151,10 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
 
     private Repeat Compare(EntityEntry entry, object other)
     {
-        // Unrelated entities may share an owned constant, and a save marks an owned entity for its owner's token.
+        // An owned entity may be a shared constant, is left out of a reload, and is marked for its owner's token.
         if (
             _reloaded.Contains(entry.Entity)
-            || (entry.Metadata.IsOwned() && (other != session || HasOnlyNewTokens(entry)))
+            || (entry.Metadata.IsOwned() && (other != session || !_reloaded.IsEmpty || HasOnlyNewTokens(entry)))
         )
             return Repeat.None;
         var (before, now) = (_states.GetValueOrDefault(entry.Entity), entry.State);

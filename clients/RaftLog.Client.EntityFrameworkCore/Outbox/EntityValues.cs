@@ -23,12 +23,6 @@ internal sealed class EntityValues(EntityEntry entry)
     /// <summary>False for an entity that was attached with its new values.</summary>
     internal bool HadOriginalValues { get; } = entry.State == EntityState.Modified && HasDistinctOriginals(entry);
 
-    /// <summary>True if a property's original value is not its current one.</summary>
-    internal static bool HasDistinctOriginals(EntityEntry entry) =>
-        entry.Properties.Any(static each =>
-            !each.Metadata.GetValueComparer().Equals(each.OriginalValue, each.CurrentValue)
-        );
-
     /// <summary>Compares the values with later ones, except for versions.</summary>
     /// <param name="later">The same entity.</param>
     /// <param name="allowsStamps">True to accept a time that is a little later, as auditing code sets it.</param>
@@ -48,10 +42,16 @@ internal sealed class EntityValues(EntityEntry entry)
             );
     }
 
+    /// <summary>True if a property's original value is not its current one.</summary>
+    private static bool HasDistinctOriginals(EntityEntry entry) =>
+        entry.Properties.Any(static each =>
+            !each.Metadata.GetValueComparer().Equals(each.OriginalValue, each.CurrentValue)
+        );
+
     private static bool IsVersion(IProperty property) =>
         property.IsConcurrencyToken
         && (
-            property.ValueGenerated != ValueGenerated.Never
+            property.ValueGenerated.HasFlag(ValueGenerated.OnUpdate)
             || Array.Exists(VersionNames, name => property.Name.Contains(name, StringComparison.OrdinalIgnoreCase))
         );
 

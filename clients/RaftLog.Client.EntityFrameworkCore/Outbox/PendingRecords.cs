@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.ChangeTracking.Internal;
@@ -16,7 +17,7 @@ internal sealed class PendingRecords(DbContext context)
 {
     private const string AddedSince = "it was not saved, and another record was added since";
     private const string PartialSave =
-        "A save with outbox records has failed in a transaction without savepoints, which may hold a part of it. Repeat all the work in a new transaction.";
+        "A save with outbox records has failed, and no savepoint has undone it, so the transaction may hold a part of it. Repeat all the work in a new transaction.";
     private const string PartialRepeat =
         "The transaction repeats a record of one that has rolled back, but not all its changes, because the context regards them as saved. Call ChangeTracker.Clear(), and then repeat all the work.";
 
@@ -47,8 +48,12 @@ internal sealed class PendingRecords(DbContext context)
     private object _session = new();
     private Attempt? _attempt;
 
-    /// <summary>The number of entities that the interceptors of the last save have added.</summary>
-    private int _incidental;
+    /// <summary>The entities that the interceptors of the last save have added.</summary>
+    private ImmutableHashSet<object> _incidental = ChangeSet.NoEntities;
+    private EntityValues? _beforeWithdrawal;
+
+    /// <summary>True while the savepoint of a save is neither released nor rolled back.</summary>
+    private bool _hasOpenSavepoint;
 
     /// <summary>True from the end of a save's hook until the end of that save.</summary>
     private bool _hasCollected;
@@ -133,7 +138,7 @@ internal sealed class PendingRecords(DbContext context)
             record.Join(_attempt!.Changes!); // A save with records has changes.
         }
 
-        (_hasCollected, _incidental) = (false, 0);
+        (_hasCollected, _hasOpenSavepoint, _incidental) = (false, false, ChangeSet.NoEntities);
         WatchStates();
 
         // Unlike the interceptor's method, the event includes concurrency conflicts. A pool removes the handlers.
@@ -146,7 +151,7 @@ internal sealed class PendingRecords(DbContext context)
     internal void EndCollection()
     {
         CollectAdded();
-        _attempt?.Changes?.IncidentalCount = _incidental;
+        _attempt?.Changes?.Incidental = _incidental;
         if (CurrentTransaction is not null)
             _attempt?.Changes?.CopyValues();
         if (_records.Exists(static each => !each.IsAttempted))
@@ -166,7 +171,7 @@ internal sealed class PendingRecords(DbContext context)
     /// <exception cref="InvalidOperationException">The save repeats a record without its entities.</exception>
     internal void EndSave(int written)
     {
-        _hasCollected = false;
+        (_hasCollected, _hasOpenSavepoint) = (false, false);
         RestoreBehavior();
         var transaction = CurrentTransaction;
         var isOwn = Equals(transaction, _ownTransaction);
@@ -217,13 +222,10 @@ internal sealed class PendingRecords(DbContext context)
         if (_records.Count == 0)
             return;
 
-        // EF Core undoes a failed save only with a savepoint, which no ambient transaction has.
-        if (
-            !(
-                context.Database.CurrentTransaction is { SupportsSavepoints: true }
-                && context.Database.AutoSavepointsEnabled
-            )
-        )
+        // EF Core undoes only a save that has a savepoint and is not cancelled. No ambient transaction has savepoints.
+        var usesSavepoint =
+            context.Database is { CurrentTransaction.SupportsSavepoints: true, AutoSavepointsEnabled: true };
+        if (!usesSavepoint || _hasOpenSavepoint)
             PreventCommit(PartialSave);
     }
 
@@ -286,6 +288,7 @@ internal sealed class PendingRecords(DbContext context)
 
     internal void CreatedSavepoint(Guid transaction)
     {
+        _hasOpenSavepoint = IsWriting;
         if (IsWriting)
             return;
         Prune();
@@ -297,6 +300,7 @@ internal sealed class PendingRecords(DbContext context)
     /// <returns>The saved rows to pass to <see cref="RolledBack"/> if the rollback has removed them.</returns>
     internal List<Row> RolledBackToSavepoint()
     {
+        _hasOpenSavepoint = false;
         if (IsWriting)
             return [];
         _records.ForEach(static each =>
@@ -457,23 +461,28 @@ internal sealed class PendingRecords(DbContext context)
     private void OnTracked(object? sender, EntityTrackedEventArgs e)
     {
         if (IsInSave && e.Entry.State == EntityState.Added && e.Entry.Metadata.Name != OutboxTable.Name)
-            _incidental++;
+            _incidental = _incidental.Add(e.Entry.Entity);
     }
 
-    private void OnStateChanging(object? sender, EntityStateChangingEventArgs e)
-    {
-        if (
+    private void OnStateChanging(object? sender, EntityStateChangingEventArgs e) =>
+        _beforeWithdrawal =
             e
-                is not {
-                    OldState: EntityState.Added or EntityState.Modified or EntityState.Deleted,
+                is {
+                    OldState: not (EntityState.Unchanged or EntityState.Detached),
                     NewState: EntityState.Unchanged or EntityState.Detached
                 }
-            || e.Entry.Metadata.Name == OutboxTable.Name
-            || IsWriting
-        )
+            && !EntityHistory.Of(e.Entry.Entity).IsEmpty
+            && !IsWriting
+                ? new(e.Entry)
+                : null;
+
+    private void OnStateChanged(object? sender, EntityStateChangedEventArgs e)
+    {
+        if (_beforeWithdrawal is not { } before || before.Entry.Entity != e.Entry.Entity)
             return;
+        _beforeWithdrawal = null;
         foreach (var save in EntityHistory.Of(e.Entry.Entity))
-            save.OnWithdrawn(e.Entry, e.NewState);
+            save.OnWithdrawn(e.Entry, before);
     }
 
     /// <summary>
@@ -523,6 +532,8 @@ internal sealed class PendingRecords(DbContext context)
             return null;
         if (_records.Exists(static each => !each.IsAttempted))
             return AddedSince;
+        if (!changes.HasValues)
+            return "its save has failed, and the changes of that save are unknown";
         return changes.FindDifference() is { } entity
             ? $"it was not saved, and the change of a {entity.GetType().Name} is different now"
             : null;
@@ -533,6 +544,8 @@ internal sealed class PendingRecords(DbContext context)
     {
         context.ChangeTracker.StateChanging -= OnStateChanging;
         context.ChangeTracker.StateChanging += OnStateChanging;
+        context.ChangeTracker.StateChanged -= OnStateChanged;
+        context.ChangeTracker.StateChanged += OnStateChanged;
         context.ChangeTracker.Tracked -= OnTracked;
         context.ChangeTracker.Tracked += OnTracked;
     }

@@ -39,10 +39,16 @@ internal sealed class RelayedTables
             _known[location] = true;
     }
 
+    /// <summary>SQLite calls every database "main".</summary>
+    private static string NameOf(DbContext context) =>
+        context.IsSqlite()
+            ? context.Database.GetDbConnection().DataSource
+            : context.Database.GetDbConnection().Database;
+
     private static Location LocationOf(DbContext context) =>
         new(
             context.Database.GetConnectionString(),
-            context.Database.GetDbConnection().Database,
+            NameOf(context),
             context.Set<Row>(OutboxTable.Name).EntityType.GetSchemaQualifiedTableName()
         );
 
@@ -77,12 +83,12 @@ internal sealed class RelayedTables
         _relayDatabase ??= await AsRelayAsync(async relay =>
             {
                 await relay.Database.OpenConnectionAsync(ct).ConfigureAwait(false);
-                return relay.Database.GetDbConnection().Database;
+                return NameOf(relay);
             })
             .ConfigureAwait(false);
         var level = context.Database.CurrentTransaction?.GetDbTransaction().IsolationLevel;
         var hasSnapshot = level is not (null or IsolationLevel.ReadCommitted) || Transaction.Current is not null;
-        if ((isEachSave || hasSnapshot) && context.Database.GetDbConnection().Database == _relayDatabase)
+        if ((isEachSave || hasSnapshot) && NameOf(context) == _relayDatabase)
             return false;
         var before = await AsRelayAsync(relay => RelayLease.ReadStateAsync(relay, ct)).ConfigureAwait(false);
         var own = await RelayLease.ReadStateAsync(context, ct).ConfigureAwait(false);

@@ -112,6 +112,33 @@ public class FailedWorkTests
         });
 
     [Fact]
+    public Task A_save_that_fails_in_its_detection_of_changes_is_not_repeated_with_other_values() =>
+        RunAsync([], async shop =>
+        {
+            var account = await shop.Accounts.SingleAsync(Ct);
+            account.Id = 2;
+            await Faults.AddRecordAsync(shop, 1);
+            await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
+
+            account.Id = 1;
+
+            await AssertInDoubtAsync(shop);
+        });
+
+    [Fact]
+    public Task An_update_is_no_repeat_of_a_failed_deletion() => RunAsync([], async shop =>
+        {
+            var account = shop.Remove(await shop.Accounts.SingleAsync(Ct));
+            await Faults.AddRecordAsync(shop, 1);
+            _faults.Next = Fault.Statement;
+            await Assert.ThrowsAsync<DbUpdateException>(() => shop.SaveChangesAsync(Ct));
+
+            account.State = EntityState.Modified;
+
+            await AssertInDoubtAsync(shop);
+        });
+
+    [Fact]
     public Task A_transaction_with_other_work_is_no_repeat_of_one_that_has_rolled_back() =>
         RunAsync(
             [],
