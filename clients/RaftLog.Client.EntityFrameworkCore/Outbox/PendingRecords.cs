@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.ChangeTracking.Internal;
@@ -48,10 +47,6 @@ internal sealed class PendingRecords(DbContext context)
     private object _session = new();
     private Attempt? _attempt;
 
-    /// <summary>The entities that the interceptors of the last save have added.</summary>
-    private ImmutableHashSet<object> _incidental = ChangeSet.NoEntities;
-    private EntityValues? _beforeWithdrawal;
-
     /// <summary>True while the savepoint of a save is neither released nor rolled back.</summary>
     private bool _hasOpenSavepoint;
 
@@ -83,12 +78,14 @@ internal sealed class PendingRecords(DbContext context)
     /// <summary>The number of saves whose interceptors are running.</summary>
     internal int InterceptorDepth { get; set; }
 
-    private bool IsInSave => InterceptorDepth > 0;
+    internal bool IsInSave => InterceptorDepth > 0;
 
     /// <summary>True while a save uses the database. Its transaction and savepoint are not the application's.</summary>
 #pragma warning disable EF1001 // No public API tells such a save from one that an interceptor's exception has ended.
-    private bool IsWriting => context.GetService<IStateManager>().SavingChanges;
+    internal bool IsWriting => context.GetService<IStateManager>().SavingChanges;
 #pragma warning restore EF1001
+
+    private EntityWatcher Watcher => field ??= new(this);
 
     /// <summary>The id of the explicit transaction, or the ambient one's information; null for none.</summary>
     private object? CurrentTransaction =>
@@ -138,8 +135,8 @@ internal sealed class PendingRecords(DbContext context)
             record.Join(_attempt!.Changes!); // A save with records has changes.
         }
 
-        (_hasCollected, _hasOpenSavepoint, _incidental) = (false, false, ChangeSet.NoEntities);
-        WatchStates();
+        (_hasCollected, _hasOpenSavepoint) = (false, false);
+        Watcher.BeginSave(context.ChangeTracker);
 
         // Unlike the interceptor's method, the event includes concurrency conflicts. A pool removes the handlers.
         context.SaveChangesFailed -= OnSaveFailed;
@@ -151,7 +148,7 @@ internal sealed class PendingRecords(DbContext context)
     internal void EndCollection()
     {
         CollectAdded();
-        _attempt?.Changes?.Incidental = _incidental;
+        _attempt?.Changes?.Incidental = Watcher.Incidental;
         if (CurrentTransaction is not null)
             _attempt?.Changes?.CopyValues();
         if (_records.Exists(static each => !each.IsAttempted))
@@ -458,33 +455,6 @@ internal sealed class PendingRecords(DbContext context)
 
     private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs e) => FailSave();
 
-    private void OnTracked(object? sender, EntityTrackedEventArgs e)
-    {
-        if (IsInSave && e.Entry.State == EntityState.Added && e.Entry.Metadata.Name != OutboxTable.Name)
-            _incidental = _incidental.Add(e.Entry.Entity);
-    }
-
-    private void OnStateChanging(object? sender, EntityStateChangingEventArgs e) =>
-        _beforeWithdrawal =
-            e
-                is {
-                    OldState: not (EntityState.Unchanged or EntityState.Detached),
-                    NewState: EntityState.Unchanged or EntityState.Detached
-                }
-            && !EntityHistory.Of(e.Entry.Entity).IsEmpty
-            && !IsWriting
-                ? new(e.Entry)
-                : null;
-
-    private void OnStateChanged(object? sender, EntityStateChangedEventArgs e)
-    {
-        if (_beforeWithdrawal is not { } before || before.Entry.Entity != e.Entry.Entity)
-            return;
-        _beforeWithdrawal = null;
-        foreach (var save in EntityHistory.Of(e.Entry.Entity))
-            save.OnWithdrawn(e.Entry, before);
-    }
-
     /// <summary>
     /// Takes note of what has happened without an event: rows that are saved or cleared, and transactions that have
     /// ended. A saved row is detached, because the database may reuse its number after a rollback.
@@ -539,21 +509,8 @@ internal sealed class PendingRecords(DbContext context)
             : null;
     }
 
-    /// <summary>A pool removes the handlers.</summary>
-    private void WatchStates()
-    {
-        context.ChangeTracker.StateChanging -= OnStateChanging;
-        context.ChangeTracker.StateChanging += OnStateChanging;
-        context.ChangeTracker.StateChanged -= OnStateChanged;
-        context.ChangeTracker.StateChanged += OnStateChanged;
-        context.ChangeTracker.Tracked -= OnTracked;
-        context.ChangeTracker.Tracked += OnTracked;
-    }
-
-    private Attempt NewSave()
-    {
-        return new(CurrentTransaction, new ChangeSet(context, _session, ignoresTimes: _overridesSave));
-    }
+    private Attempt NewSave() =>
+        new(CurrentTransaction, new ChangeSet(context, _session, ignoresTimes: _overridesSave));
 
     /// <param name="Transaction">The transaction in which it ran; null for none.</param>
     /// <param name="Changes">The application's changes; null for a transaction without a save so far.</param>

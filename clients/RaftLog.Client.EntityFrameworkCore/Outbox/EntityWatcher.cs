@@ -1,0 +1,51 @@
+using System.Collections.Immutable;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+
+namespace RaftLog.Client.EntityFrameworkCore.Outbox;
+
+/// <summary>Notes the entities that the application withdraws, and those that a save's interceptors add.</summary>
+internal sealed class EntityWatcher(PendingRecords pending)
+{
+    private EntityValues? _beforeWithdrawal;
+
+    /// <summary>The entities that the interceptors of the last save have added.</summary>
+    internal ImmutableHashSet<object> Incidental { get; private set; } = ChangeSet.NoEntities;
+
+    /// <summary>Subscribes again, because a pool removes the handlers.</summary>
+    internal void BeginSave(ChangeTracker tracker)
+    {
+        Incidental = ChangeSet.NoEntities;
+        tracker.StateChanging -= OnStateChanging;
+        tracker.StateChanging += OnStateChanging;
+        tracker.StateChanged -= OnStateChanged;
+        tracker.StateChanged += OnStateChanged;
+        tracker.Tracked -= OnTracked;
+        tracker.Tracked += OnTracked;
+    }
+
+    private static bool IsChange(EntityState state) => state is not (EntityState.Unchanged or EntityState.Detached);
+
+    private void OnTracked(object? sender, EntityTrackedEventArgs e)
+    {
+        if (pending.IsInSave && e.Entry.State == EntityState.Added && e.Entry.Metadata.Name != OutboxTable.Name)
+            Incidental = Incidental.Add(e.Entry.Entity);
+    }
+
+    private void OnStateChanging(object? sender, EntityStateChangingEventArgs e) =>
+        _beforeWithdrawal =
+            IsChange(e.OldState)
+            && !IsChange(e.NewState)
+            && !EntityHistory.Of(e.Entry.Entity).IsEmpty
+            && !pending.IsWriting
+                ? new(e.Entry)
+                : null;
+
+    private void OnStateChanged(object? sender, EntityStateChangedEventArgs e)
+    {
+        if (_beforeWithdrawal is not { } before || before.Entry.Entity != e.Entry.Entity)
+            return;
+        _beforeWithdrawal = null;
+        foreach (var save in EntityHistory.Of(e.Entry.Entity))
+            save.OnWithdrawn(e.Entry, before);
+    }
+}
