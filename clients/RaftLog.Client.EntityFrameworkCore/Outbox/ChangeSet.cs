@@ -20,7 +20,7 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
         ReferenceEqualityComparer.Instance
     );
 
-    private readonly ExecutionStrategy? _strategy = ExecutionStrategy.Current;
+    private readonly StrategyAttempt _attempt = StrategyAttempt.Current;
     private readonly DbTransaction? _shared = context.Database.CurrentTransaction?.GetDbTransaction();
     private readonly Guid? _transaction = context.Database.CurrentTransaction?.TransactionId;
 
@@ -168,7 +168,7 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
                     : now != EntityState.Modified
             );
         return !isSame ? Repeat.Entity
-            : now == EntityState.Added || IsRepeatedByStrategy(entry.Context) ? Repeat.Retry
+            : now == EntityState.Added || StrategyAttempt.Current.IsRetryOf(_attempt) ? Repeat.Retry
             : Repeat.Values;
 
         bool IsGenerated(IProperty property) =>
@@ -191,10 +191,4 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
         && entry.Properties.All(static each => !each.IsModified || each.Metadata.IsConcurrencyToken);
 
     private bool Differs(EntityValues values, EntityEntry entry) => values.Differ(entry, allowsStamps: ignoresTimes);
-
-    private bool IsRepeatedByStrategy(DbContext other) =>
-        _strategy is not null
-        && _strategy == ExecutionStrategy.Current
-        && other.Database.CurrentTransaction is { } transaction
-        && transaction.TransactionId != _transaction;
 }

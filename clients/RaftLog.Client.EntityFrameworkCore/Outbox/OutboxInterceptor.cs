@@ -13,8 +13,7 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions options)
     : DbTransactionInterceptor,
         ISaveChangesInterceptor,
-        IDbConnectionInterceptor,
-        IDbCommandInterceptor
+        IDbConnectionInterceptor
 {
     private readonly ConditionalWeakTable<DbContext, PendingRecords> _pending = [];
 
@@ -85,24 +84,6 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
         ConnectionEndEventData eventData,
         CancellationToken cancellationToken = default
     ) => Run(() => ConnectionOpened(connection, eventData));
-
-    public void ConnectionFailed(DbConnection connection, ConnectionErrorEventData eventData) =>
-        PendingOf(eventData)?.OnDatabaseError();
-
-    public Task ConnectionFailedAsync(
-        DbConnection connection,
-        ConnectionErrorEventData eventData,
-        CancellationToken cancellationToken = default
-    ) => Run(() => ConnectionFailed(connection, eventData));
-
-    public void CommandFailed(DbCommand command, CommandErrorEventData eventData) =>
-        PendingOf(eventData)?.OnDatabaseError();
-
-    public Task CommandFailedAsync(
-        DbCommand command,
-        CommandErrorEventData eventData,
-        CancellationToken cancellationToken = default
-    ) => Run(() => CommandFailed(command, eventData));
 
     public override DbTransaction TransactionStarted(
         DbConnection connection,

@@ -1,5 +1,4 @@
 using System.Transactions;
-using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
@@ -14,9 +13,7 @@ internal sealed class PendingRecord(Row row, object session)
 
     internal object Session => session;
 
-    /// <summary>The execution strategy whose delegate has added the record, and may run again.</summary>
-    internal ExecutionStrategy? Strategy { get; } =
-        ExecutionStrategy.Current is SingleAttempt ? null : ExecutionStrategy.Current;
+    internal StrategyAttempt AddedIn { get; } = StrategyAttempt.Current;
 
     /// <summary>The transaction in which the application has added the record; null for none.</summary>
     internal object? Transaction { get; set; }

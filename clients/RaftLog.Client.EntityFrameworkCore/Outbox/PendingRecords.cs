@@ -3,7 +3,6 @@ using System.Transactions;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.ChangeTracking.Internal;
 using Microsoft.EntityFrameworkCore.Infrastructure;
-using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
@@ -39,9 +38,6 @@ internal sealed class PendingRecords(DbContext context)
 
     /// <summary>The records for whose lack the last save was rejected.</summary>
     private List<PendingRecord> _missed = [];
-
-    /// <summary>The unsaved records of a delegate at its last database error.</summary>
-    private List<PendingRecord> _interrupted = [];
 
     /// <summary>Identifies this use of the context, which a pool hands out again.</summary>
     private object _session = new();
@@ -106,11 +102,12 @@ internal sealed class PendingRecords(DbContext context)
             Transaction = CurrentTransaction,
             FollowsSavepoint = CurrentTransaction?.Equals(_transactionWithSavepoint) == true,
         };
-        if (
-            _interrupted.Find(each => each.Strategy == record.Strategy && OutboxTable.HaveSameKey(each.Row, row)) is
-            { } earlier
-        )
-            earlier.IsRepeated = true;
+
+        // A delegate can fail before its save or transaction begins.
+        if (record.AddedIn.Failures > 0)
+            _records
+                .Find(each => record.AddedIn.IsRetryOf(each.AddedIn) && OutboxTable.HaveSameKey(each.Row, row))
+                ?.IsRepeated = true;
         _records.Add(record);
         AwaitsCommit = true;
         if (IsInSave)
@@ -193,13 +190,6 @@ internal sealed class PendingRecords(DbContext context)
             return;
         PreventCommit(PartialRepeat);
         throw new InvalidOperationException(PartialRepeat);
-    }
-
-    /// <summary>A strategy may now repeat its delegate, before any save or transaction has begun.</summary>
-    internal void OnDatabaseError()
-    {
-        if (ExecutionStrategy.Current is { } strategy)
-            _interrupted = _records.FindAll(each => each.Strategy == strategy && !each.IsAttempted);
     }
 
     internal void FailBeforeWrite()
@@ -312,7 +302,7 @@ internal sealed class PendingRecords(DbContext context)
     internal void Keep()
     {
         Prune();
-        (_attempt, _interrupted) = (null, []);
+        _attempt = null;
         _missed.FindAll(static each => each.Loss == RecordLoss.Discarded).ForEach(static each => each.Settle());
         _records.ForEach(each => each.Confirm(CurrentTransaction));
     }
@@ -353,7 +343,7 @@ internal sealed class PendingRecords(DbContext context)
         _saved.Clear();
         _dropped.Clear();
         (_attempt, _hasCollected, _missed, _session) = (null, false, [], new());
-        (_work, _earlierWork, _interrupted) = (null, null, []);
+        (_work, _earlierWork) = (null, null);
         return rows;
     }
 
@@ -493,7 +483,7 @@ internal sealed class PendingRecords(DbContext context)
     private string? FindDoubt()
     {
         if (_records.Exists(static each => each.IsRepeated))
-            return "after a database error, its execution strategy has added a record with the same key";
+            return "a retry of its execution strategy has added a record with the same key";
         if (_records.Exists(each => each.IsRolledBack || HasRolledBack(each.Transaction)))
             return "it was added or saved in a transaction that has rolled back";
         if (HasRolledBack(_attempt?.Transaction) && (CurrentTransaction is null || _attempt is { IsSave: false }))

@@ -1,5 +1,3 @@
-using Microsoft.EntityFrameworkCore.Storage;
-
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
 /// <summary>
@@ -10,7 +8,7 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 /// <param name="transaction">The id of an explicit transaction, or an ambient one's information.</param>
 internal sealed class TransactionWork(DbContext context, object transaction)
 {
-    private readonly ExecutionStrategy? _strategy = ExecutionStrategy.Current;
+    private readonly StrategyAttempt _attempt = StrategyAttempt.Current;
 
     /// <summary>The first record, with the number of entities up to the end of its save.</summary>
     private (PendingRecord Record, int Entities)? _first;
@@ -43,7 +41,7 @@ internal sealed class TransactionWork(DbContext context, object transaction)
             return false;
 
         // A repeated record may have a new time or id.
-        var likeness = _strategy is not null && _strategy == earlier._strategy ? Likeness.Topic : Likeness.Content;
+        var likeness = _attempt.IsRetryOf(earlier._attempt) ? Likeness.Topic : Likeness.Content;
         return OutboxTable.Describe(record.Row, likeness) == OutboxTable.Describe(undone.Row, likeness)
             && (
                 earlier._trackedEntity is { } sample

@@ -11,6 +11,7 @@ namespace RaftLog.Client.Tests.EntityFrameworkCore;
 public class RepeatedEntityTests
 {
     private readonly Faults _faults = new();
+    private int _attempts;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -62,25 +63,43 @@ public class RepeatedEntityTests
     public Task A_record_is_not_repeated_without_the_update_that_was_rolled_back(bool savesUpdateFirst) =>
         RunAsync([], async (shop, _) =>
         {
-            var account = shop.Add(new Account { Id = 1 }).Entity;
-            await shop.SaveChangesAsync(Ct);
-            await using (await shop.Database.BeginTransactionAsync(Ct))
-                await PayAsync(1);
-            await using var repeat = await shop.Database.BeginTransactionAsync(Ct);
-
-            var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => PayAsync(2));
-
-            Assert.Contains("but not all its changes", failure.Message, StringComparison.Ordinal);
-            await Assert.ThrowsAsync<InvalidOperationException>(() => repeat.CommitAsync(Ct));
-
-            async Task PayAsync(int attempt)
+            if (++_attempts == 1)
             {
-                account.Entries = "paid";
-                if (savesUpdateFirst)
-                    await shop.SaveChangesAsync(Ct);
-                await Faults.AddRecordAsync(shop, attempt);
+                shop.Add(new Account { Id = 1 });
                 await shop.SaveChangesAsync(Ct);
             }
+
+            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            (await shop.Accounts.SingleAsync(Ct)).Entries = "paid";
+            if (savesUpdateFirst)
+                await shop.SaveChangesAsync(Ct);
+            await Faults.AddRecordAsync(shop, _attempts);
+            if (_attempts == 1)
+            {
+                await shop.SaveChangesAsync(Ct);
+                throw new TimeoutException();
+            }
+
+            var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
+
+            Assert.Contains("but not all its changes", failure.Message, StringComparison.Ordinal);
+            await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync(Ct));
+        });
+
+    [Fact]
+    public Task Other_work_after_a_rollback_in_the_same_delegate_is_no_repeat() => RunAsync(["k:2"], async (shop, _) =>
+        {
+            await using (await shop.Database.BeginTransactionAsync(Ct))
+            {
+                shop.Add(new Account { Id = 1 });
+                await Faults.AddRecordAsync(shop, 1);
+                await shop.SaveChangesAsync(Ct);
+            }
+
+            await using var other = await shop.Database.BeginTransactionAsync(Ct);
+            await Faults.AddRecordAsync(shop, 2);
+            await shop.SaveChangesAsync(Ct);
+            await other.CommitAsync(Ct);
         });
 
     [Fact]
@@ -161,9 +180,8 @@ public class RepeatedEntityTests
         RunAsync([], async (shop, _) =>
         {
             await Faults.AddRecordAsync(shop, 1);
-            await Assert.ThrowsAnyAsync<Exception>(() => shop.Database.ExecuteSqlRawAsync("no statement", Ct));
-
-            await Faults.AddRecordAsync(shop, 1);
+            if (++_attempts == 1)
+                throw new TimeoutException();
 
             await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
         });
