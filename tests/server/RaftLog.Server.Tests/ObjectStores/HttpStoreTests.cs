@@ -152,6 +152,13 @@ public class HttpStoreTests
         var isReading = false;
         await using var mock = await MockStore.StartAsync(async context =>
         {
+            // Azure's SDK may resume the download with another range.
+            if (Volatile.Read(ref isReading))
+            {
+                context.Abort();
+                return;
+            }
+
             (context.Response.StatusCode, context.Response.ContentLength) = (206, 100);
             context.Response.Headers.ContentRange = "bytes 0-99/100";
             context.Response.Headers.ETag = "\"1\"";
