@@ -12,14 +12,14 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 /// never reads them.
 /// </summary>
 /// <param name="context">The context.</param>
-/// <param name="session">Identifies this use of the context.</param>
 /// <param name="ignoresTimes">True if the context may stamp new times before a repeat is compared.</param>
-internal sealed class ChangeSet(DbContext context, object session, bool ignoresTimes)
+internal sealed class ChangeSet(DbContext context, bool ignoresTimes)
 {
     internal static readonly ImmutableHashSet<object> NoEntities = ImmutableHashSet.Create<object>(
         ReferenceEqualityComparer.Instance
     );
 
+    private readonly DbContextId _contextId = context.ContextId;
     private readonly StrategyAttempt _attempt = StrategyAttempt.Current;
     private readonly DbTransaction? _shared = context.Database.CurrentTransaction?.GetDbTransaction();
     private readonly Guid? _transaction = context.Database.CurrentTransaction?.TransactionId;
@@ -59,11 +59,11 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
     }
 
     /// <summary>True if a record may not commit with another save, unless the two share their transaction.</summary>
-    internal bool HasLostRecords(DbContext saving, object other)
+    internal bool HasLostRecords(DbContext saving)
     {
         var isShared = _shared is not null && _shared == saving.Database.CurrentTransaction?.GetDbTransaction();
         return Records.Any(each =>
-            each.IsLostIn(other) && !(isShared && each is { IsStored: true, Loss: null } && IsOpen())
+            each.IsLostIn(saving.ContextId) && !(isShared && each is { IsStored: true, Loss: null } && IsOpen())
         );
 
         // A provider may use the object of a transaction again.
@@ -123,11 +123,11 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
     }
 
     /// <summary>Returns the strongest evidence among the entities that a later save shares with this one.</summary>
-    internal (object Entity, Repeat Repeat) Compare(List<EntityEntry> shared, object other) =>
+    internal (object Entity, Repeat Repeat) Compare(List<EntityEntry> shared, DbContextId other) =>
         shared
             .Select(entry =>
                 // Unrelated contexts may update one cached instance as a part of their graphs.
-                other != session
+                other != _contextId
                 && shared.Count < EntityCount
                 && _states.GetValueOrDefault(entry.Entity) != EntityState.Added
                     ? (entry.Entity, Repeat: Repeat.None)
@@ -149,12 +149,12 @@ internal sealed class ChangeSet(DbContext context, object session, bool ignoresT
         _states = states;
     }
 
-    private Repeat Compare(EntityEntry entry, object other)
+    private Repeat Compare(EntityEntry entry, DbContextId other)
     {
         // An owned entity may be a shared constant, is left out of a reload, and is marked for its owner's token.
         if (
             _reloaded.Contains(entry.Entity)
-            || (entry.Metadata.IsOwned() && (other != session || !_reloaded.IsEmpty || HasOnlyNewTokens(entry)))
+            || (entry.Metadata.IsOwned() && (other != _contextId || !_reloaded.IsEmpty || HasOnlyNewTokens(entry)))
         )
             return Repeat.None;
         var (before, now) = (_states.GetValueOrDefault(entry.Entity), entry.State);

@@ -4,14 +4,14 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
 /// <summary>A record in <see cref="PendingRecords"/>.</summary>
 /// <param name="row">The tracked row.</param>
-/// <param name="session">Identifies the use of the context that has added it.</param>
-internal sealed class PendingRecord(Row row, object session)
+/// <param name="contextId">The context that has added it. A pooled context gets a new id for each use.</param>
+internal sealed class PendingRecord(Row row, DbContextId contextId)
 {
     private bool _isSettled;
 
     internal Row Row => row;
 
-    internal object Session => session;
+    internal DbContextId ContextId => contextId;
 
     internal StrategyAttempt AddedIn { get; } = StrategyAttempt.Current;
 
@@ -69,13 +69,13 @@ internal sealed class PendingRecord(Row row, object session)
         Saves.ForEach(static each => each.OnSettled());
     }
 
-    /// <summary>True if the record may not commit with a save in this session.</summary>
-    internal bool IsLostIn(object other) =>
+    /// <summary>True if the record may not commit with a save of that context.</summary>
+    internal bool IsLostIn(DbContextId other) =>
         !IsSettled
         && (
             Loss is not null
             || (
-                other != session
+                other != contextId
                 && !(IsStored && StoredIn is TransactionInformation { Status: TransactionStatus.Active })
             )
         );

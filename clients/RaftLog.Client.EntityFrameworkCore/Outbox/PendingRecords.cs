@@ -39,8 +39,6 @@ internal sealed class PendingRecords(DbContext context)
     /// <summary>The records for whose lack the last save was rejected.</summary>
     private List<PendingRecord> _missed = [];
 
-    /// <summary>Identifies this use of the context, which a pool hands out again.</summary>
-    private object _session = new();
     private Attempt? _attempt;
 
     /// <summary>True while the savepoint of a save is neither released nor rolled back.</summary>
@@ -96,7 +94,7 @@ internal sealed class PendingRecords(DbContext context)
         if (_records is not [var first, ..] || !IsTracked(first))
             Prune();
         _dropped.OnAdded(row);
-        var record = new PendingRecord(row, _session)
+        var record = new PendingRecord(row, context.ContextId)
         {
             IsEvent = _overridesSave,
             Transaction = CurrentTransaction,
@@ -150,7 +148,7 @@ internal sealed class PendingRecords(DbContext context)
             _attempt?.Changes?.CopyValues();
         if (_records.Exists(static each => !each.IsAttempted))
             throw InDoubt(AddedSince);
-        var check = new RepeatCheck(context, _session, _records.Concat(_saved));
+        var check = new RepeatCheck(context, _records.Concat(_saved));
         _missed = check.Missing;
         check.Run();
         _hasCollected = true;
@@ -342,7 +340,7 @@ internal sealed class PendingRecords(DbContext context)
         _records.Clear();
         _saved.Clear();
         _dropped.Clear();
-        (_attempt, _hasCollected, _missed, _session) = (null, false, [], new());
+        (_attempt, _hasCollected, _missed) = (null, false, []);
         (_work, _earlierWork) = (null, null);
         return rows;
     }
@@ -499,8 +497,7 @@ internal sealed class PendingRecords(DbContext context)
             : null;
     }
 
-    private Attempt NewSave() =>
-        new(CurrentTransaction, new ChangeSet(context, _session, ignoresTimes: _overridesSave));
+    private Attempt NewSave() => new(CurrentTransaction, new ChangeSet(context, ignoresTimes: _overridesSave));
 
     /// <param name="Transaction">The transaction in which it ran; null for none.</param>
     /// <param name="Changes">The application's changes; null for a transaction without a save so far.</param>

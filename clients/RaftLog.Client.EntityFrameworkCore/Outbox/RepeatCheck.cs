@@ -7,9 +7,8 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 /// repeated only with those records, in whichever context.
 /// </summary>
 /// <param name="context">The context that is saving.</param>
-/// <param name="session">Identifies this use of the context.</param>
 /// <param name="present">The records that commit with this save, or that its transaction has already.</param>
-internal sealed class RepeatCheck(DbContext context, object session, IEnumerable<PendingRecord> present)
+internal sealed class RepeatCheck(DbContext context, IEnumerable<PendingRecord> present)
 {
     /// <summary>The records for whose lack the save was rejected.</summary>
     internal List<PendingRecord> Missing { get; } = [];
@@ -24,7 +23,7 @@ internal sealed class RepeatCheck(DbContext context, object session, IEnumerable
             .TrackedEntities()
             .SelectMany(static each => EntityHistory.Of(each))
             .Distinct()
-            .Where(save => save.HasLostRecords(context, session))
+            .Where(save => save.HasLostRecords(context))
             .ToHashSet();
 
         // This spares the usual save another detection of changes.
@@ -48,8 +47,8 @@ internal sealed class RepeatCheck(DbContext context, object session, IEnumerable
     /// <summary>Returns the lost records that the repeat needs and has.</summary>
     private List<PendingRecord> FindReplaced(ChangeSet save, List<EntityEntry> shared)
     {
-        var (entity, repeat) = save.Compare(shared, session);
-        var needed = save.Records.Where(each => each.IsLostIn(session) && each.IsNeededBy(repeat)).ToList();
+        var (entity, repeat) = save.Compare(shared, context.ContextId);
+        var needed = save.Records.Where(each => each.IsLostIn(context.ContextId) && each.IsNeededBy(repeat)).ToList();
 
         // To discard records is a decision, unless a retry loop then adds only some of them again.
         if (!needed.Exists(each => Present.Of(each, Likeness.Topic) > 0))
@@ -75,7 +74,8 @@ internal sealed class RepeatCheck(DbContext context, object session, IEnumerable
     /// <summary>A record that the work adds again may have a new time or id.</summary>
     private Likeness LikenessOf(PendingRecord record) =>
         !record.IsEvent ? Likeness.Topic
-        : record.Session == session && (record.IsCollected || record.PrecedesTransaction || record.PrecedesSavepoint)
+        : record.ContextId == context.ContextId
+        && (record.IsCollected || record.PrecedesTransaction || record.PrecedesSavepoint)
             ? Likeness.Content
         : Likeness.Key;
 
