@@ -52,7 +52,7 @@ internal sealed class SchemaFollower(
     /// </summary>
     internal void Reset() => (_cache, _progress) = (null, new(null, []));
 
-    /// <summary>A registry that reports no history may return with fewer schemas.</summary>
+    /// <summary>A registry may return with fewer schemas and the same history, as from a disk snapshot.</summary>
     internal void OnSourceOutage() => Volatile.Write(ref _hadOutage, true);
 
     /// <summary>Runs a pass, and returns its problems.</summary>
@@ -172,7 +172,7 @@ internal sealed class SchemaFollower(
             _cache = cache = new(new(mirror, SendAsync), history, startedMs);
         if (Interlocked.Exchange(ref _hadOutage, false) || cache.SourceHistory != identity.History)
         {
-            cache.Writer.Distrust();
+            cache.Writer.ResetInSync();
             (cache.SourceHistory, cache.NextScanMs) = (identity.History, 0);
         }
 
@@ -187,8 +187,8 @@ internal sealed class SchemaFollower(
             return [.. cache.Problems, .. cache.Warnings];
         var earlier = changed is null ? null : cache.Contents;
         var contents = await RegistryContents.ReadAsync(source, IsExcluded, [], earlier, changed, scans);
-        if (await source.ReadIdentityAsync() != identity)
-            return await CopyAsync(source, await source.ReadIdentityAsync(), scans, ct);
+        if (await source.ReadIdentityAsync() is var current && current != identity)
+            return await CopyAsync(source, current, scans, ct);
         cache.Problems = await cache.Writer.WriteAsync(contents, ct);
         if (scans)
         {

@@ -23,7 +23,7 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
     private HashSet<string> _completed = [];
 
     /// <summary>Call if the source may have lost schemas. The next contents must be read in full.</summary>
-    internal void Distrust() => _inSync.Clear();
+    internal void ResetInSync() => _inSync.Clear();
 
     /// <summary>Returns the problems of the subjects. A problem keeps no other version from being stored.</summary>
     /// <exception cref="RegistryException">The registry is unavailable.</exception>
