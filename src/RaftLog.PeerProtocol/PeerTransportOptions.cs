@@ -107,7 +107,7 @@ public sealed record PeerTransportOptions
     /// <summary>The handshake timeout on either side, including TLS.</summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>The interval between pings on each connection.</summary>
+    /// <summary>The interval between pings on each connection that is in use.</summary>
     public TimeSpan PingInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>

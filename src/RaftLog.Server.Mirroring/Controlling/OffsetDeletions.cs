@@ -1,8 +1,8 @@
 namespace RaftLog.Server.Mirroring.Controlling;
 
 /// <summary>
-/// Tells the offsets that a source has deleted from those that it may have lost. A coordinator loses offsets only in an
-/// election, so an offset is deleted if it disappears while the coordinators' leader epochs stay the same. Thread-safe.
+/// Tells the offsets that a source has deleted from those that it may have lost. An offset counts as deleted if it
+/// disappears between two successful reads, while the coordinators' leader epochs stay the same. Thread-safe.
 /// </summary>
 internal sealed class OffsetDeletions
 {
