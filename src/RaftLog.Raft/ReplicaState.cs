@@ -8,8 +8,12 @@ namespace RaftLog.Raft;
 /// </summary>
 internal sealed class ReplicaState
 {
+    /// <summary>Far more than the elections between two backups, and far less than an unclean election's step.</summary>
+    private const int LostTermsMax = 10_000;
+
     private readonly IRandom _random;
     private int _electionTimeout;
+    private bool _mayHaveLostTerms;
     private LogIndex? _missedConfiguration;
 
     public ReplicaState(RaftOptions options, RestoredState restored, ILogView log, IRandom random)
@@ -31,6 +35,7 @@ internal sealed class ReplicaState
         Snapshot = restored.Snapshot;
         ElectionFloor = restored.ElectionFloor;
         _missedConfiguration = restored.MissedConfiguration;
+        _mayHaveLostTerms = restored.MayHaveLostTerms;
 
         // The log ends before the last reported configuration, so it has missed a membership change. This matters even
         // if later changes restored the same voters, because a candidate may hold one of the configurations in between.
@@ -250,11 +255,15 @@ internal sealed class ReplicaState
         RestartElectionTimer(newTimeout: true);
     }
 
-    /// <summary>Becomes a candidate in the next term, and votes for itself.</summary>
+    /// <summary>Becomes a candidate in the next unused term, and votes for itself.</summary>
     public void BecomeCandidate()
     {
         Invariant.Check(Role != RaftRole.Leader);
-        (Term, Vote, VoteReplica) = (Term.Next(), Self.Node, Self.ReplicaUuid);
+
+        // The step is random, because one backup can be restored twice.
+        if (_mayHaveLostTerms)
+            Term = new(checked(Term.Value + LostTermsMax + _random.Next(LostTermsMax)));
+        (Term, Vote, VoteReplica, _mayHaveLostTerms) = (Term.Next(), Self.Node, Self.ReplicaUuid, false);
         ClearLeader(new Member(NodeId.None, Guid.Empty));
         Become(RaftRole.Candidate);
         RestartElectionTimer(newTimeout: true);
@@ -292,7 +301,7 @@ internal sealed class ReplicaState
     /// <summary>Records contact from the current leader. Any message counts, not only a successful append.</summary>
     public void RecordLeaderContact(long sequence)
     {
-        LastLeaderContact = Now;
+        (LastLeaderContact, _mayHaveLostTerms) = (Now, false);
         if (sequence > LastSequence)
             LastSequence = sequence;
         RestartElectionTimer(newTimeout: false);

@@ -47,6 +47,13 @@ public sealed record RestoredState
     public bool IsSuspect { get; init; }
 
     /// <summary>
+    /// True if the hard state may be an old copy, so that the group may have used later terms before. If this replica
+    /// campaigns before it has heard from a leader, it skips thousands of terms. A term then still names one leader's
+    /// entries for clients that have seen the lost ones.
+    /// </summary>
+    public bool MayHaveLostTerms { get; init; }
+
+    /// <summary>
     /// True if a leader must refill this replica's log: the log was lost or quarantined, or was still refilling at
     /// shutdown. Until then the replica is suspect, and its configuration may be obsolete. <see cref="ElectionQuorum"/>
     /// decides when its vote counts.

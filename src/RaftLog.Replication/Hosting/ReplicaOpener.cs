@@ -133,6 +133,9 @@ internal sealed class ReplicaOpener(
             state,
             hints
         );
+
+        // Mirrors and consumers find lost records by leader epochs, so a partition must not repeat one.
+        recovered = recovered with { Restored = recovered.Restored with { MayHaveLostTerms = hints.WasRolledBack } };
         var settings = ReplicaSettings.Of(
             _shared.Options,
             storage.Directory.NodeId,

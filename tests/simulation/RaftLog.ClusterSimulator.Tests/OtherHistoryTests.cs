@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using RaftLog.Configs;
+using RaftLog.Primitives;
 using RaftLog.Server.Cluster.History;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
@@ -137,6 +138,28 @@ public sealed class OtherHistoryTests
             cluster.Wipe(3);
             await cluster.StartAllAsync(3);
             Assert.Equal(["new"], cluster.Image(3).TopicsByName.Keys);
+        });
+
+    [Theory]
+    [InlineData(1, 1, true)]
+    [InlineData(3, 3, true)]
+    [InlineData(3, 1, false)]
+    public Task A_partition_skips_leader_epochs_if_all_its_replicas_are_copies(int brokers, int copies, bool skips) =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await ScenarioCluster.FormedAsync(brokers);
+            await cluster.Operator.CreateTopicAsync("orders", partitions: 1, replicas: (short)brokers);
+            await cluster.ProduceAsync("orders");
+            int[] copied = [.. Enumerable.Range(1, copies)];
+            cluster.Kill(copied);
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(5));
+            Array.ForEach(copied, cluster.MoveToNewDisk);
+
+            await cluster.StartAllAsync(copied);
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(30));
+
+            Assert.True(cluster[1].Node.Host.TryGet(new TopicPartition("orders", 0), out var partition));
+            Assert.Equal(skips, partition.Status.LeaderEpoch.Value > 1000);
         });
 
     [Fact]
