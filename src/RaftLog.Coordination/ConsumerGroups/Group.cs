@@ -34,11 +34,16 @@ public abstract class Group(string id)
     /// <summary>True while the group has members and is not stable.</summary>
     internal abstract bool IsRebalancing { get; }
 
-    /// <summary>Returns a member that has rejoined, and has not fetched its offsets since.</summary>
+    /// <summary>Returns a member that has rejoined, and has not polled since.</summary>
     internal virtual ConsumerMemberMetadata? FindRejoined(string memberId) => null;
 
-    /// <summary>Stores that a rejoined member has fetched its offsets, so that its old batch has ended.</summary>
-    internal virtual void EndRejoin(in GroupCaller caller, string? memberId, GroupDecision decision) { }
+    /// <summary>Notes a request of a rejoined member. After all signs, stores that its old batch has ended.</summary>
+    internal virtual void RecordPoll(
+        in GroupCaller caller,
+        string? memberId,
+        PollSigns sign,
+        GroupDecision decision
+    ) { }
 
     /// <summary>Validates an offset commit. The topics' ids must already be resolved.</summary>
     internal abstract ErrorCode CheckOffsetCommit(

@@ -8,8 +8,8 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 
 /// <summary>
 /// A group whose partitions the coordinator assigns (KIP-848). Except for <see cref="SeenTopics"/>,
-/// <see cref="MatchedTopics"/> and <see cref="ChangedAtMs"/>, its state is built by <see cref="Replay"/>. The
-/// coordinator owns the timers.
+/// <see cref="MatchedTopics"/>, <see cref="ChangedAtMs"/> and <see cref="ConsumerMember.Polled"/>, its state is built
+/// by <see cref="Replay"/>. The coordinator owns the timers.
 /// </summary>
 /// <remarks>
 /// The group epoch is bumped whenever members, subscriptions or subscribed topics change. The target epoch is the group
@@ -86,7 +86,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     internal override ConsumerMemberMetadata? FindRejoined(string memberId) =>
         Find(memberId)?.Metadata is { RejoinedAtMs: not null } metadata ? metadata : null;
 
-    internal override void EndRejoin(in GroupCaller caller, string? memberId, GroupDecision decision)
+    internal override void RecordPoll(in GroupCaller caller, string? memberId, PollSigns sign, GroupDecision decision)
     {
         var client = (caller.ClientHost, caller.ClientId);
         var member = string.IsNullOrEmpty(memberId)
@@ -94,7 +94,11 @@ internal sealed class ConsumerGroup(string id) : Group(id)
                 each.Metadata.RejoinedAtMs is not null && (each.Metadata.ClientHost, each.Metadata.ClientId) == client
             )
             : Find(memberId);
-        if (member is not { Metadata.RejoinedAtMs: not null })
+        if (member is not { Metadata.RejoinedAtMs: { } rejoinedAtMs })
+            return;
+        var signs = sign | (member.Polled.RejoinedAtMs == rejoinedAtMs ? member.Polled.Signs : PollSigns.None);
+        _members[member.Id] = member with { Polled = (rejoinedAtMs, signs) };
+        if (signs != PollSigns.All)
             return;
         var record = new ConsumerMemberRecord(Id, member.Id, member.Metadata with { RejoinedAtMs = null });
         decision.Append(record);

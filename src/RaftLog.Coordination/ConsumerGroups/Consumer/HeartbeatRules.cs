@@ -125,6 +125,8 @@ internal sealed class HeartbeatRules(
                 ErrorCode.FencedMemberEpoch,
                 $"Member {memberId} is in an unknown state and must rejoin."
             );
+        if (!isJoining && owned is { IsEmpty: false })
+            group!.RecordPoll(caller, memberId, PollSigns.AcknowledgedAssignment, context.Decision);
         RespondToMember(caller, request, group!, known, memberId, now);
         return null;
     }

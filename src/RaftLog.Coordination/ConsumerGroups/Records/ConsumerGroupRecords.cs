@@ -101,7 +101,7 @@ public sealed record ConsumerMemberMetadata
     public ClassicMembership? Classic { get; init; }
 
     /// <summary>
-    /// The time at which the member rejoined a group with fenced offsets, in Unix ms; null once it has fetched them.
+    /// The time at which the member rejoined a group with fenced offsets, in Unix ms; null once it has polled.
     /// </summary>
     internal long? RejoinedAtMs { get; init; }
 

@@ -53,7 +53,7 @@ public sealed class OffsetBranchTests
     [Theory]
     [InlineData(null, ErrorCode.OffsetOutOfRange)]
     [InlineData(7L, ErrorCode.UnknownMemberId)]
-    public void A_member_that_has_rejoined_cannot_commit_before_it_fetches_or_beyond_the_partition(
+    public void A_member_that_has_rejoined_cannot_commit_before_it_polls_or_beyond_the_partition(
         long? producerId,
         ErrorCode expected
     )
@@ -63,12 +63,15 @@ public sealed class OffsetBranchTests
         Learn(Elected);
         _bench.Failover();
         Assert.Equal(ErrorCode.UnknownMemberId, _bench.Beat("a", 1).ErrorCode);
-        var epoch = _bench.JoinConsumer("a").MemberEpoch;
+        var joined = _bench.JoinConsumer("a");
+        var epoch = joined.MemberEpoch;
         Assert.Equal(ErrorCode.None, _bench.Commit(10, "a", epoch, version: 9));
         Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(20, "a", epoch, version: 9, producerId: producerId));
         _bench.Failover();
         Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(20, "a", epoch, version: 9, producerId: producerId));
         _bench.FetchOne();
+        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(20, "a", epoch, version: 9, producerId: producerId));
+        _bench.Beat("a", epoch, joined.Assigned());
         _bench.Failover();
 
         _bench.HighWatermark = null;
