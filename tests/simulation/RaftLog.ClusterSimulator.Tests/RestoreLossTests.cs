@@ -1,5 +1,7 @@
 using RaftLog.Admin.Models;
 using RaftLog.Configs;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
 
 namespace RaftLog.ClusterSimulator.Tests;
 
@@ -60,6 +62,24 @@ public sealed class RestoreLossTests : RecoveryScenario
                 Assert.Null(await Api.RestoreAsync(current, request with { Replace = true, Accept = [$"{Output}"] }));
                 return Api.LastError.Contains($"--from {previous}", StringComparison.Ordinal);
             });
+        });
+
+    [Fact]
+    public Task A_commit_with_the_id_of_a_replaced_topic_fails_without_retries() =>
+        SimulateAsync(async () =>
+        {
+            await StartStandaloneAsync();
+            await Cluster.ProduceAsync(Output.Topic);
+            var replaced = Cluster.Image(1).TopicsByName[Output.Topic].Id;
+            await RestoreAsync(await BackUpAsync(), new(Output.Topic, Replace: true));
+
+            using var client = Cluster[1].Connect();
+            var response = await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(
+                new() { GroupId = "billing", Topics = [new() { TopicId = replaced, Partitions = [new()] }] },
+                10
+            );
+
+            Assert.Equal(ErrorCode.UnknownMemberId, response.Topics[0].Partitions[0].ErrorCode);
         });
 
     [Fact]

@@ -93,6 +93,10 @@ internal sealed class FilteredOffsetCommit
         return response;
     }
 
+    /// <summary>True if a restore has succeeded this topic, and has therefore removed its groups' members.</summary>
+    private static bool IsReplaced(MetadataImage image, Guid topicId) =>
+        image.TopicsById.Values.Any(topic => topic.Branches.GetValueOrDefault(0)?.Knows(topicId) == true);
+
     private static ErrorCode Find(
         IAuthorizer authorizer,
         IClusterMetadata cluster,
@@ -106,8 +110,10 @@ internal sealed class FilteredOffsetCommit
         var isKnown = byId
             ? image.TryGetTopic(requested.TopicId, out topic)
             : image.TryGetTopic(requested.Name, out topic);
+
+        // Java's client would repeat a commit with the id of a replaced topic until its timeout.
         if (!isKnown && byId)
-            return ErrorCode.UnknownTopicId;
+            return IsReplaced(image, requested.TopicId) ? ErrorCode.UnknownMemberId : ErrorCode.UnknownTopicId;
         if (!authorizer.AllowsTopic(context, AclOperation.Read, topic?.Name ?? requested.Name))
             return ErrorCode.TopicAuthorizationFailed;
         return isKnown ? ErrorCode.None : ErrorCode.UnknownTopicOrPartition;
