@@ -164,12 +164,14 @@ internal sealed class SchemaFollower(
     )
     {
         var (startedMs, history) = (services.NowMs, SchemaDecisions.HistoryOf(services.Cluster.Image));
-        if (
-            _cache is not { } cache
-            || cache.History != history
-            || Math.Abs(startedMs - cache.CreatedAtMs) > CacheLifetimeMs
-        )
+        if (_cache is not { } cache || cache.History != history)
             _cache = cache = new(new(mirror, SendAsync), history, startedMs);
+        if (Math.Abs(startedMs - cache.CreatedAtMs) > CacheLifetimeMs)
+        {
+            cache.Writer.ForgetCompleted();
+            _cache = cache = new(cache.Writer, history, startedMs) { SourceHistory = cache.SourceHistory };
+        }
+
         if (Interlocked.Exchange(ref _hadOutage, false) || cache.SourceHistory != identity.History)
         {
             cache.Writer.ResetInSync();

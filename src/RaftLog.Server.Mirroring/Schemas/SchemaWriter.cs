@@ -25,6 +25,9 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
     /// <summary>Call if the source may have lost schemas. The next contents must be read in full.</summary>
     internal void ResetInSync() => _inSync.Clear();
 
+    /// <summary>Makes the next pass repeat every request.</summary>
+    internal void ForgetCompleted() => _completed = [];
+
     /// <summary>Returns the problems of the subjects. A problem keeps no other version from being stored.</summary>
     /// <exception cref="RegistryException">The registry is unavailable.</exception>
     internal async Task<List<MirrorProblem>> WriteAsync(RegistryContents contents, CancellationToken ct)

@@ -81,6 +81,23 @@ public sealed class StandbyTests
             Assert.Equal("[]", await ListSubjectsAsync(standby));
         });
 
+    [Fact]
+    public Task A_deletion_just_before_the_hourly_read_of_all_schemas_is_followed() =>
+        SimulateAsync(
+            async () =>
+            {
+                var (primary, standby) = await StartWithRegistryAsync();
+                await RegisterAsync(primary, standby);
+                await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(3598));
+
+                await SendAsync(primary, new("DELETE", "/subjects/orders-value"));
+                await SendAsync(primary, new("DELETE", "/subjects/orders-value?permanent=true"));
+
+                await EventuallyAsync(async () => await ListSubjectsAsync(standby) == "[]");
+            },
+            TimeSpan.FromHours(2)
+        );
+
     [Theory]
     [InlineData(60, 0)] // The source repeats its leader epoch.
     [InlineData(0, 1)] // No round of the mirror fails.

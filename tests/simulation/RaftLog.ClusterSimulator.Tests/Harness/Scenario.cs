@@ -21,14 +21,14 @@ internal static class Scenario
     internal static SeededRandomSource SeededRandom => new(CurrentWorld.Random);
 
     /// <summary>Uses the seed <c>RAFTLOG_TEST_SEED</c>. The output of a failed test has the brokers' logs.</summary>
-    internal static async Task SimulateAsync(Func<Task> test)
+    internal static async Task SimulateAsync(Func<Task> test, TimeSpan? durationMax = null)
     {
         await SingleThreadedPool.Ready;
         using var trace = new StringWriter();
         _world = new World(RandomRuns.Seed, trace);
         try
         {
-            if (await _world.RunAsync(() => test().WaitAsync(DurationMax, Clock)) is { } violation)
+            if (await _world.RunAsync(() => test().WaitAsync(durationMax ?? DurationMax, Clock)) is { } violation)
                 Assert.Fail($"{violation}");
         }
         catch
