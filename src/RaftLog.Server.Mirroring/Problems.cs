@@ -348,10 +348,6 @@ internal static class Problems
 
     internal static MirrorProblem Diverged(string reason) => Error("diverged", reason, CopyAgain);
 
-    /// <summary>True for a problem of partitions whose copied records the source may lack.</summary>
-    internal static bool IsLossAtSource(MirrorProblem problem) =>
-        problem.Code is "deleted" or "recreated" or "diverged" or "sourceBehind";
-
     internal static MirrorProblem RetentionDisabled(string earlier) =>
         Warning(
             "retentionDisabled",

@@ -259,10 +259,7 @@ internal sealed class MirrorPromote : Verb
                 "",
                 .. Table.Format(rows, isWide: true),
             ]);
-        if (
-            request.Force
-            && receipt.Problems.Any(static each => each.Code is "diverged" or "recreated" or "sourceBehind")
-        )
+        if (request.Force && receipt.Problems.Any(static each => each.IsLossAtSource()))
             lines.Add(
                 "Where the source has lost or replaced records, it reuses offsets below END. Save its records from the first offset that it lost, or from its start."
             );

@@ -168,6 +168,9 @@ internal sealed record MirrorProblem(
                 .OrderByDescending(static each => each.Severity),
         ];
 
+    /// <summary>True for a problem of partitions whose copied records the source may lack.</summary>
+    internal bool IsLossAtSource() => Code is "deleted" or "recreated" or "diverged" or "sourceBehind";
+
     internal MirrorProblem For(params IEnumerable<string> resources) => this with { Resources = [.. resources] };
 }
 

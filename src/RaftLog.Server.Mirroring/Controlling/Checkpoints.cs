@@ -112,7 +112,7 @@ internal sealed class Checkpoints(string mirror, ICheckpointSource source, IChec
 
     /// <summary>The offsets of such a copy say nothing about the source's records.</summary>
     private static bool HasOtherHistory(MirrorPartition copy) =>
-        copy.State == MirrorCondition.Failed || (copy.Problem is { } problem && Problems.IsLossAtSource(problem));
+        copy.State == MirrorCondition.Failed || copy.Problem?.IsLossAtSource() == true;
 
     /// <summary>A partition that the source has deleted has no output to wait for.</summary>
     private static IEnumerable<string> UnreadableOf(SourceEnds ends) =>

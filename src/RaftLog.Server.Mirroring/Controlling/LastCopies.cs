@@ -22,7 +22,7 @@ internal sealed class LastCopies(
 
     private readonly HashSet<string> _lost =
     [
-        .. problems.Where(Problems.IsLossAtSource).SelectMany(static each => each.Resources),
+        .. problems.Where(static each => each.IsLossAtSource()).SelectMany(static each => each.Resources),
     ];
 
     internal IEnumerable<MirrorProblem> Warnings =>
