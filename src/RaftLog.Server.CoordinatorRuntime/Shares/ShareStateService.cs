@@ -259,7 +259,7 @@ internal sealed class ShareStateService
                         completed
                     )
         );
-        var progress = partition.Shares.Progress.FirstOrDefault(group => group.GroupId == groupId)
+        var progress = partition.Shares.FindProgress(groupId)
             ?? (
                 row.ExpectedEpoch == ShareStateCall.DescribeFromStart ? partition.Shares.ProgressAtStart(groupId) : null
             );

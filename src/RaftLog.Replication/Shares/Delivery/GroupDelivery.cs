@@ -21,6 +21,7 @@ internal sealed class GroupDelivery
         DeadLetters = new DeadLetterQueue(leader, this);
         Oldest = new OldestRecord(leader, this);
         _progress = State.Describe();
+        leader.Active.Groups.Add(this);
     }
 
     internal SharePartition State { get; }
@@ -33,7 +34,17 @@ internal sealed class GroupDelivery
 
     /// <summary>The uptime of the next timed work; <see cref="long.MaxValue"/> for never.</summary>
     internal long NextDeadlineMs =>
-        Math.Min(State.NextDeadlineMs, Math.Min(DeadLetters.NextDeadlineMs, Oldest.NextDeadlineMs));
+        State.FirstUndelivered < _leader.Partition.Status.LogStartOffset
+            ? 0
+            : Math.Min(State.NextDeadlineMs, Math.Min(DeadLetters.NextDeadlineMs, Oldest.NextDeadlineMs));
+
+    /// <summary>True if neither a round nor the timer has work for this group.</summary>
+    internal bool IsIdle =>
+        !_isTouched
+        && Fetches.IsEmpty
+        && !State.HasChanges
+        && StartIndex is not null
+        && NextDeadlineMs == long.MaxValue;
 
     /// <summary>The progress as of the last pump round. Thread-safe.</summary>
     internal ShareProgress Progress => _progress;
@@ -55,6 +66,7 @@ internal sealed class GroupDelivery
         if (State.Totals.Trimmed - before is > 0 and var trimmed)
             ShareLog.RecordsTrimmed(_leader.Logger, trimmed, _leader.Partition.Name, State.GroupId);
         _isTouched = true;
+        _leader.Active.Groups.Add(this);
 
         // Either config can change at any time, and only the leader sees both.
         var (backoffMs, retentionMs) = (State.Settings.TotalBackoffMs, State.Settings.DelayMsMax);
@@ -96,6 +108,7 @@ internal sealed class GroupDelivery
     internal void Close()
     {
         _isClosed = true;
+        _leader.Active.Remove(this);
         Fetches.Close();
         State.Close();
     }

@@ -66,6 +66,9 @@ public sealed class PartitionShares
     /// <summary>The result of the last <see cref="PublishOldestUnfinished"/>.</summary>
     internal (Offset Start, string? Group) OldestUnfinished => _oldestUnfinished?.ToValueTuple() ?? default;
 
+    /// <summary>Returns one group's element of <see cref="Progress"/>; null if it has none.</summary>
+    public ShareProgress? FindProgress(string groupId) => _leader?.Find(groupId)?.Progress;
+
     /// <summary>Returns the progress of a group without state that will start at the log start offset.</summary>
     public ShareProgress ProgressAtStart(string groupId)
     {

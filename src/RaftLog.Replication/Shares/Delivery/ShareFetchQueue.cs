@@ -22,6 +22,8 @@ internal sealed class ShareFetchQueue(ShareLeader leader, GroupDelivery group)
     private long _recordBytes = 1024;
     private bool _skipsEvicted;
 
+    internal bool IsEmpty => _fetches.Count == 0 && _waiters.Count == 0;
+
     /// <summary>Local records are delivered even while the object store is slow or down.</summary>
     private Offset ReadableStart => _skipsEvicted ? leader.Log.Store.FirstOffset : Offset.Zero;
 

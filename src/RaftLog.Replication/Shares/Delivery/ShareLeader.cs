@@ -22,9 +22,10 @@ internal sealed class ShareLeader : IDisposable
     private const int TimerMsMax = 10_000;
 
     private readonly ShareServices _services;
-    private readonly Dictionary<string, GroupDelivery> _groups = new(StringComparer.Ordinal);
     private readonly ITimer _timer;
-    private volatile GroupDelivery[] _all = [];
+
+    /// <summary>Replaced at each change, because other threads read it.</summary>
+    private volatile Dictionary<string, GroupDelivery> _groups = new(StringComparer.Ordinal);
     private long _lastEpoch;
     private long _timerDueMs;
     private bool _isProposalPosted;
@@ -48,7 +49,6 @@ internal sealed class ShareLeader : IDisposable
                 groupId,
                 new GroupDelivery(this, groupId, stored, services.Suspects) { StartIndex = LogIndex.Zero }
             );
-        _all = [.. _groups.Values];
         _timer = services.Calendar.CreateTimer(
             static shares => ((PartitionShares)shares!).Post(null, static (leader, _) => leader.TimerFired()),
             shares,
@@ -56,6 +56,8 @@ internal sealed class ShareLeader : IDisposable
             Timeout.InfiniteTimeSpan
         );
     }
+
+    internal ActiveGroups Active { get; } = new();
 
     internal PartitionShares Shares { get; }
 
@@ -95,15 +97,17 @@ internal sealed class ShareLeader : IDisposable
     {
         _timer.Dispose();
         Commits.Fail(ShareResult.NotLeader);
-        Array.ForEach(_all, static group => group.Close());
+        foreach (var group in _groups.Values)
+            group.Close();
     }
 
     /// <summary>Thread-safe.</summary>
-    internal int GroupsCount => _all.Length;
+    internal int GroupsCount => _groups.Count;
 
     /// <summary>Returns the progress of all groups. Thread-safe.</summary>
-    internal ShareProgress[] Describe() => Array.ConvertAll(_all, static group => group.Progress);
+    internal ShareProgress[] Describe() => [.. _groups.Values.Select(static group => group.Progress)];
 
+    /// <summary>Thread-safe.</summary>
     internal GroupDelivery? Find(string groupId) => _groups.GetValueOrDefault(groupId);
 
     internal ShareContext ContextOf(string groupId) =>
@@ -112,7 +116,11 @@ internal sealed class ShareLeader : IDisposable
             ExpiredEnd = Offset.Min(ExpiredEnd, Partition.Status.LastStableOffset),
         };
 
-    internal void AdvanceAll() => Array.ForEach(_all, static group => group.Advance());
+    internal void AdvanceAll()
+    {
+        foreach (var group in _groups.Values)
+            group.Advance();
+    }
 
     /// <summary>See <see cref="PartitionShares.Reset"/>.</summary>
     internal ShareResult Reset(string groupId, long expectedEpoch, Offset? start)
@@ -129,6 +137,7 @@ internal sealed class ShareLeader : IDisposable
             return ShareResult.NotLeader;
 
         before?.Close();
+        var groups = new Dictionary<string, GroupDelivery>(_groups, StringComparer.Ordinal);
         if (start is { } offset)
         {
             var status = Partition.Status;
@@ -136,15 +145,15 @@ internal sealed class ShareLeader : IDisposable
                 ++_lastEpoch,
                 Offset.Max(status.LogStartOffset, Offset.Min(offset, status.HighWatermark))
             );
-            _groups[groupId] = new GroupDelivery(this, groupId, state, _services.Suspects);
+            groups[groupId] = new GroupDelivery(this, groupId, state, _services.Suspects);
             Commits.Add(state.ToUpdate(groupId));
         }
-        else if (_groups.Remove(groupId))
+        else if (groups.Remove(groupId))
         {
             Commits.Add(new ShareUpdate(groupId, Epoch: 0, Offset.Zero, []));
         }
 
-        _all = [.. _groups.Values];
+        _groups = groups;
 
         // The waiting limit depends on the number of groups.
         AdvanceAll();
@@ -154,14 +163,15 @@ internal sealed class ShareLeader : IDisposable
     internal void RoundEnded()
     {
         Commits.RoundEnded();
-        var logStart = Partition.Status.LogStartOffset;
+        Active.Follow(Partition.Status.LogStartOffset, Partition.Status.HighWatermark, _groups.Values);
         var hasChanges = Commits.HasUnproposed;
         var dueMs = Commits.IsStalled ? UptimeMs + ProposalRetryMs : long.MaxValue;
-        foreach (var group in _all)
+        foreach (var group in Active.Groups)
         {
             group.RoundEnded();
             hasChanges |= group.State.HasChanges;
-            dueMs = group.State.FirstUndelivered < logStart ? 0 : Math.Min(dueMs, group.NextDeadlineMs);
+            dueMs = Math.Min(dueMs, group.NextDeadlineMs);
+            Active.RemoveIfIdle(group);
         }
 
         if (dueMs < _timerDueMs)
@@ -182,25 +192,29 @@ internal sealed class ShareLeader : IDisposable
     private void TimerFired()
     {
         _timerDueMs = long.MaxValue;
-        AdvanceAll();
-        Array.ForEach(_all, static group => group.Oldest.ReadIfDue());
+        foreach (var group in Active.Groups)
+        {
+            group.Advance();
+            group.Oldest.ReadIfDue();
+        }
+
         Propose();
     }
 
     private void Propose()
     {
         _isProposalPosted = false;
-        foreach (var group in _all)
+        foreach (var group in Active.Groups)
         {
             group.DeadLetters.StartIfDue();
             if (group.State.HasChanges)
                 Commits.Add(group.State.TakeUpdate());
         }
 
-        Commits.Propose(_lastEpoch, Array.Exists(_all, static group => group.State.Settings.StoresFailures));
+        Commits.Propose(_lastEpoch, _groups.Values.Any(static group => group.State.Settings.StoresFailures));
         if (Commits.IsStalled)
             return;
-        foreach (var group in _all)
+        foreach (var group in Active.Groups)
             group.StartIndex ??= Commits.LastIndex;
     }
 }
