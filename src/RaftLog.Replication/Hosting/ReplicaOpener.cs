@@ -135,7 +135,10 @@ internal sealed class ReplicaOpener(
         );
 
         // Mirrors and consumers find lost records by leader epochs, so a partition must not repeat one.
-        recovered = recovered with { Restored = recovered.Restored with { MayHaveLostTerms = hints.WasRolledBack } };
+        recovered = recovered with
+        {
+            Restored = recovered.Restored with { MayHaveLostTerms = rollback.MayHaveLostTerms },
+        };
         var settings = ReplicaSettings.Of(
             _shared.Options,
             storage.Directory.NodeId,

@@ -27,6 +27,13 @@ public sealed class RollbackState
         set => _mayHaveLostReplicas = value;
     }
 
+    /// <summary>True while the partitions of a rolled-back directory are opened, also on a standalone broker.</summary>
+    public bool MayHaveLostTerms
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>
     /// The value to pass to <see cref="ApplyMissedMarker"/>. Read it before reading the replica's journal record.
     /// </summary>

@@ -8,9 +8,9 @@ namespace RaftLog.Replication.Replicas;
 /// The membership reported by a leader or known before reopening. Used if the log cannot provide it.
 /// </param>
 /// <param name="ElectionFloor">See <see cref="RestoredState.ElectionFloor"/>.</param>
-/// <param name="WasRolledBack">
-/// True if a rollback may have erased terms and acknowledged entries. A replica without a journal record then starts as
-/// a suspect.
+/// <param name="MarksNewAsSuspect">
+/// True if a replica without a journal record starts as a suspect, because a rollback may have erased its acknowledged
+/// entries.
 /// </param>
 /// <param name="Failed">
 /// The replica's previous, closed log instance, if it had a disk failure or an unreadable tail in this process. That
@@ -22,7 +22,7 @@ namespace RaftLog.Replication.Replicas;
 internal sealed record RecoveryHints(
     ReportedMembers? Reported,
     LogPosition? ElectionFloor,
-    bool WasRolledBack,
+    bool MarksNewAsSuspect,
     PartitionLog? Failed = null,
     LogCorruption? Corruption = null
 )

@@ -292,6 +292,7 @@ internal sealed class BrokerNode
     internal void OnPartitionsOpened()
     {
         _rollbacks.Complete();
+        Host.Rollback.MayHaveLostTerms = false;
         _hasOpenedPartitions = true;
     }
 
@@ -307,6 +308,7 @@ internal sealed class BrokerNode
         // increment erases the evidence of a rollback, so it waits until the directory is known to be no member's.
         if (_network is null)
             _storage.Generation.Increment();
+        Host.Rollback.MayHaveLostTerms = WasRolledBack;
         _storage.StartWriting();
         _isWriting = true;
         Host.ScheduleTrashPurge();

@@ -211,7 +211,7 @@ internal sealed class ReplicaRecovery(
         {
             var flags =
                 (options.SyncMode == SyncMode.Memory ? ReplicaFlags.MemoryDurability : ReplicaFlags.None)
-                | (hints.WasRolledBack ? ReplicaFlags.Suspect : ReplicaFlags.None);
+                | (hints.MarksNewAsSuspect ? ReplicaFlags.Suspect : ReplicaFlags.None);
             var uuid = IsWitness ? WitnessId.Of(storage.Directory.NodeUuid) : storage.Directory.NodeUuid;
             _replica = new JournaledReplica(Term.Zero, NodeId.None, uuid, flags);
             storage.Journal.Save(key, _replica);
