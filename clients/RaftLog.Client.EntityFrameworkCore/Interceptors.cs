@@ -35,8 +35,8 @@ internal static class Interceptors
     internal static TInterceptor? Find<TInterceptor>(DbContext context) =>
         Find<TInterceptor>(context.GetService<IDbContextOptions>());
 
-    /// <summary>True if the application's interceptor may choose each connection's database or schema.</summary>
-    internal static bool MayRedirect(DbContext context) =>
+    /// <summary>True if the application has an interceptor that may choose each connection's database.</summary>
+    internal static bool HasConnectionInterceptor(DbContext context) =>
         AllOf(context.GetService<IDbContextOptions>())
             .Any(static each =>
                 each is IDbConnectionInterceptor && each.GetType().Assembly != typeof(Interceptors).Assembly

@@ -53,6 +53,7 @@ public static class RaftLogBuilderExtensions
             isLast: true
         );
         Interceptors.Add<TContext, DeadlockGuard>(services, static _ => DeadlockGuard.Instance);
+        Interceptors.Add<TContext, SchemaSwitches>(services, static _ => SchemaSwitches.Instance);
         if (cluster is not null)
             return builder;
         services.AddKeyedSingleton(outboxKey, (root, _) =>

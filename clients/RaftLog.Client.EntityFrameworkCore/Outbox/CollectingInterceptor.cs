@@ -35,7 +35,7 @@ internal sealed class CollectingInterceptor(OutboxInterceptor outbox) : SaveChan
             await hook(context, cancellationToken).ConfigureAwait(false);
 
         // This check needs the connection each time, which may be busy with a query while a record is added.
-        if (pending.HasUnsaved && outbox.Writer.Relayed is { } relayed && Interceptors.MayRedirect(context))
+        if (pending.HasUnsaved && outbox.Writer.Relayed is { } relayed && SchemaSwitches.MayRedirect(context))
             await relayed.CheckAsync(context, cancellationToken).ConfigureAwait(false);
         pending.EndCollection();
         return result;

@@ -49,7 +49,7 @@ internal sealed class OutboxWriter(OutputSerializer serializer, Database databas
                             nameof(options)
                         )
                 );
-            if (Relayed is not null && !Interceptors.MayRedirect(context))
+            if (Relayed is not null && !SchemaSwitches.MayRedirect(context))
                 await Relayed.CheckAsync(context, ct).ConfigureAwait(false);
             var now = time.GetUtcNow();
             var id = pending.Ids.Next(now, record);

@@ -26,7 +26,7 @@ internal sealed class RelayedTables
     /// <exception cref="InvalidOperationException">No relay reads the context's table.</exception>
     internal async ValueTask CheckAsync(DbContext context, CancellationToken ct)
     {
-        var (location, mayBeElsewhere) = (LocationOf(context), Interceptors.MayRedirect(context));
+        var (location, mayBeElsewhere) = (LocationOf(context), SchemaSwitches.MayRedirect(context));
         if (!mayBeElsewhere && _known.ContainsKey(location))
             return;
         if (!await IsRelayedAsync(context, mayBeElsewhere ? null : location, ct).ConfigureAwait(false))
