@@ -143,6 +143,10 @@ internal sealed class PendingRecords(DbContext context)
     internal void EndCollection()
     {
         CollectAdded();
+
+        // An interceptor has caught the failure of its own save.
+        if (_attempt?.Changes is { HasFailed: true } nested && FindDifference(nested) is { } reason)
+            throw InDoubt(reason);
         _attempt?.Changes?.Incidental = Watcher.Incidental;
         if (CurrentTransaction is not null)
             _attempt?.Changes?.CopyValues();
@@ -348,6 +352,12 @@ internal sealed class PendingRecords(DbContext context)
     private static bool IsCommitted(object? transaction) =>
         transaction is TransactionInformation { Status: TransactionStatus.Committed };
 
+    private static string? FindDifference(ChangeSet changes) =>
+        !changes.HasValues ? "its save has failed, and the changes of that save are unknown"
+        : changes.FindDifference() is { } entity
+            ? $"it was not saved, and the change of a {entity.GetType().Name} is different now"
+        : null;
+
     private static void SettleCommitted(List<PendingRecord> records) =>
         records.FindAll(static each => each.IsSettled).ForEach(static each => each.Settle());
 
@@ -490,11 +500,12 @@ internal sealed class PendingRecords(DbContext context)
             return null;
         if (_records.Exists(static each => !each.IsAttempted))
             return AddedSince;
-        if (!changes.HasValues)
-            return "its save has failed, and the changes of that save are unknown";
-        return changes.FindDifference() is { } entity
-            ? $"it was not saved, and the change of a {entity.GetType().Name} is different now"
-            : null;
+        if (changes.HasFailed && _work is { HasEntities: true } && HasLost(_work))
+            return "it was not saved, and its transaction has rolled back the work of an earlier save";
+        return FindDifference(changes);
+
+        bool HasLost(TransactionWork work) =>
+            work.Transaction.Equals(_attempt.Transaction) && HasRolledBack(work.Transaction);
     }
 
     private Attempt NewSave() => new(CurrentTransaction, new ChangeSet(context, ignoresTimes: _overridesSave));

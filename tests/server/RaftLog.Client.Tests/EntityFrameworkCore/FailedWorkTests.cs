@@ -12,6 +12,9 @@ public class FailedWorkTests
 {
     private readonly Faults _faults = new();
 
+    /// <summary>Runs in the next save.</summary>
+    private Func<Task>? _hook;
+
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Theory]
@@ -273,6 +276,56 @@ public class FailedWorkTests
         });
 
     [Fact]
+    public Task An_event_does_not_outlive_the_earlier_save_of_its_transaction() => RunAsync([], async shop =>
+        {
+            await using (await shop.Database.BeginTransactionAsync(Ct))
+            {
+                shop.Add(new Account { Id = 2 });
+                await shop.SaveChangesAsync(Ct);
+                (_hook, _faults.Next) = (() => Faults.AddRecordAsync(shop, 1), Fault.Statement);
+                await Assert.ThrowsAsync<DbUpdateException>(() => shop.SaveChangesAsync(Ct));
+            }
+
+            await using var next = await shop.Database.BeginTransactionAsync(Ct);
+
+            await AssertInDoubtAsync(shop);
+        });
+
+    [Fact]
+    public Task A_hook_that_withdraws_the_work_of_its_failed_save_stops_the_outer_save() => RunAsync([], shop =>
+        {
+            _hook = async () =>
+            {
+                var duplicate = shop.Add(new Account { Id = 1 });
+                await Faults.AddRecordAsync(shop, 1);
+                await Assert.ThrowsAsync<DbUpdateException>(() => shop.SaveChangesAsync(Ct));
+                duplicate.State = EntityState.Detached;
+            };
+
+            return AssertInDoubtAsync(shop);
+        });
+
+    [Fact]
+    public Task A_record_for_the_schema_of_a_tenant_is_rejected()
+    {
+        Assert.SkipUnless(Scene.HasServer && !Scene.IsMySql, "needs RAFTLOG_POSTGRES");
+        return RunAsync([], async shop =>
+        {
+            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            await shop.Database.ExecuteSqlRawAsync(
+                """CREATE SCHEMA acme; CREATE TABLE acme."RaftLogOutboxLease" (LIKE "RaftLogOutboxLease")""",
+                Ct
+            );
+            await Faults.AddRecordAsync(shop, 1);
+            await shop.Database.ExecuteSqlRawAsync("SET LOCAL search_path TO acme", Ct);
+
+            var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
+
+            Assert.StartsWith("No relay reads the table", failure.Message, StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
     public Task Nothing_commits_by_itself_after_a_deadlock()
     {
         Assert.SkipUnless(Scene.IsMySql, "only MySQL continues after a deadlock; needs RAFTLOG_MARIADB");
@@ -301,7 +354,12 @@ public class FailedWorkTests
         await using var scene = await Scene.StartAsync();
         await scene.ExecuteAsync($"""INSERT INTO "Accounts" VALUES (1, '', '{Guid.Empty}')""");
         var writer = await scene.StartInstanceAsync(
-            static o => o.RunsRelay = false,
+            o =>
+            {
+                o.RunsRelay = false;
+                o.OnSaving = async (_, _) =>
+                    await (Interlocked.Exchange(ref _hook, null)?.Invoke() ?? Task.CompletedTask);
+            },
             database: o =>
                 o.AddInterceptors(_faults)
                     .ConfigureWarnings(static w => w.Ignore(RelationalEventId.AmbientTransactionWarning))
