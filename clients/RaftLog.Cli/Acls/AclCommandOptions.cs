@@ -123,6 +123,10 @@ internal sealed class AclCommandOptions
             && acl.Permission == (denies ? AclPermission.Deny : AclPermission.Allow);
     }
 
+    /// <summary>Spares the broker the ACLs of other users, if the options name one user.</summary>
+    internal AclFilter CreateUserFilter(Invocation run) =>
+        new() { Principal = run.Get(_users) is [var user] ? user : null };
+
     /// <exception cref="CliException">The options define no ACL.</exception>
     internal List<AclRule> BuildAcls(Invocation run)
     {

@@ -23,7 +23,10 @@ internal sealed class AclRemove : Verb
     {
         var matches = _aclOptions.CreateRemoveFilter(run);
         var admin = await CurrentMetadata.ConnectAsync(run);
-        var acls = await admin.ListAclsAsync(ct: run.Token).Where(matches).ToListAsync(run.Token);
+        var acls = await admin
+            .ListAclsAsync(_aclOptions.CreateUserFilter(run), run.Token)
+            .Where(matches)
+            .ToListAsync(run.Token);
         if (acls.Count == 0)
             throw new CliException(
                 ExitCode.NotFound,
