@@ -16,15 +16,20 @@ internal sealed class ReplicaSizes
         IEnumerable<TopicDescription> topics
     )
     {
-        var leaders = topics
-            .SelectMany(static topic => topic.Partitions)
-            .Select(static partition => partition.Leader)
-            .Where(static leader => leader >= 0)
-            .Distinct();
+        var partitions = (
+            from topic in topics
+            from each in topic.Partitions.Index()
+            select (Name: new TopicPartition(topic.Name, each.Index), each.Item.Leader, each.Item.Replicas)
+        ).ToList();
+        var leaders = partitions.Select(static each => each.Leader).Where(static leader => leader >= 0).Distinct();
         var responses = await Task.WhenAll(
             leaders.Select(broker =>
                 BestEffortQuery.RunAsync(run, $"the replica sizes from broker {broker}", ct =>
-                    admin.DescribeLogDirsAsync(broker, ct)
+                    admin.Cluster.DescribeLogDirsAsync(
+                        broker,
+                        partitions.Where(each => each.Replicas.Contains(broker)).Select(static each => each.Name),
+                        ct
+                    )
                 )
             )
         );

@@ -9,7 +9,6 @@ public sealed class AdminClient : IRaftLogAdminClient
 {
     private readonly GroupAdmin _groups;
     private readonly TransactionAdmin _transactions;
-    private readonly ClusterAdmin _cluster;
     private readonly PlacementAdmin _placement;
     private readonly AclAdmin _acls;
     private readonly UserAdmin _users;
@@ -20,7 +19,7 @@ public sealed class AdminClient : IRaftLogAdminClient
         (Client, Topics, _groups) = (client, new TopicAdmin(client, calls), new GroupAdmin(client, calls));
         _transactions = new TransactionAdmin(client, calls);
         Shares = new ShareAdmin(client, calls);
-        (Configs, _cluster, _placement) = (new ConfigAdmin(calls), new ClusterAdmin(calls), new PlacementAdmin(calls));
+        (Configs, Cluster, _placement) = (new ConfigAdmin(calls), new ClusterAdmin(calls), new PlacementAdmin(calls));
         (_acls, _users, Quotas) = (new AclAdmin(calls), new UserAdmin(calls), new QuotaAdmin(calls));
     }
 
@@ -28,6 +27,8 @@ public sealed class AdminClient : IRaftLogAdminClient
     internal ClientCore Client { get; }
 
     /// <summary>Has operations that only the CLI uses, like <see cref="Configs"/> and <see cref="Topics"/>.</summary>
+    internal ClusterAdmin Cluster { get; }
+
     internal ShareAdmin Shares { get; }
 
     internal ConfigAdmin Configs { get; }
@@ -296,7 +297,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     }
 
     /// <inheritdoc/>
-    public Task<ClusterDescription> DescribeClusterAsync(CancellationToken ct = default) => _cluster.DescribeAsync(ct);
+    public Task<ClusterDescription> DescribeClusterAsync(CancellationToken ct = default) => Cluster.DescribeAsync(ct);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyDictionary<string, ConfigValue>> DescribeBrokerConfigAsync(
@@ -319,35 +320,35 @@ public sealed class AdminClient : IRaftLogAdminClient
     public async Task<IReadOnlyList<LogDirDescription>> DescribeLogDirsAsync(
         int broker,
         CancellationToken ct = default
-    ) => await _cluster.DescribeLogDirsAsync(broker, ct).ConfigureAwait(false);
+    ) => await Cluster.DescribeLogDirsAsync(broker, partitions: null, ct).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyList<ApiDescription>> DescribeApisAsync(int broker, CancellationToken ct = default) =>
-        await _cluster.DescribeApisAsync(broker, ct).ConfigureAwait(false);
+        await Cluster.DescribeApisAsync(broker, ct).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public Task UnregisterBrokerAsync(int broker, CancellationToken ct = default) =>
-        _cluster.UnregisterAsync(broker, ct);
+        Cluster.UnregisterAsync(broker, ct);
 
     /// <inheritdoc/>
     public Task<QuorumDescription> DescribeQuorumAsync(CancellationToken ct = default) =>
-        _cluster.DescribeQuorumAsync(ct);
+        Cluster.DescribeQuorumAsync(ct);
 
     /// <inheritdoc/>
     public Task AddVoterAsync(NewVoter voter, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(voter);
-        return _cluster.AddVoterAsync(voter, ct);
+        return Cluster.AddVoterAsync(voter, ct);
     }
 
     /// <inheritdoc/>
     public Task RemoveVoterAsync(int voter, Guid directoryId, CancellationToken ct = default) =>
-        _cluster.RemoveVoterAsync(voter, directoryId, ct);
+        Cluster.RemoveVoterAsync(voter, directoryId, ct);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyDictionary<string, FeatureDescription>> DescribeFeaturesAsync(
         CancellationToken ct = default
-    ) => await _cluster.DescribeFeaturesAsync(ct).ConfigureAwait(false);
+    ) => await Cluster.DescribeFeaturesAsync(ct).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public Task UpgradeFeaturesAsync(
@@ -357,7 +358,7 @@ public sealed class AdminClient : IRaftLogAdminClient
     )
     {
         ArgumentNullException.ThrowIfNull(levels);
-        return levels.Count == 0 ? Task.CompletedTask : _cluster.UpgradeFeaturesAsync(levels, validateOnly, ct);
+        return levels.Count == 0 ? Task.CompletedTask : Cluster.UpgradeFeaturesAsync(levels, validateOnly, ct);
     }
 
     /// <inheritdoc/>

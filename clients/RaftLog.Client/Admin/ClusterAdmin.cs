@@ -49,13 +49,25 @@ internal sealed class ClusterAdmin(AdminCalls calls)
             );
     }
 
-    internal async Task<List<LogDirDescription>> DescribeLogDirsAsync(int broker, CancellationToken ct)
+    /// <summary>Describes the replicas of these partitions, or all replicas if they are null.</summary>
+    internal async Task<List<LogDirDescription>> DescribeLogDirsAsync(
+        int broker,
+        IEnumerable<TopicPartition>? partitions,
+        CancellationToken ct
+    )
     {
+        var topics = partitions
+            ?.GroupBy(static each => each.Topic, static each => each.Partition)
+            .Select(static topic => new DescribeLogDirsRequest.DescribableLogDirTopic
+            {
+                Topic = topic.Key,
+                Partitions = [.. topic],
+            });
         var response = await calls
             .ReadBrokerAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(
                 $"Describing the log directories of broker {broker}",
                 broker,
-                new DescribeLogDirsRequest { Topics = null },
+                new DescribeLogDirsRequest { Topics = topics?.ToList() },
                 static r => AdminCalls.ProblemOf(r.ErrorCode),
                 ct
             )
