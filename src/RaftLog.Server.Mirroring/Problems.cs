@@ -303,7 +303,7 @@ internal static class Problems
         Error(
             "sourceAhead",
             "The source has records that were not copied before the promotion.",
-            "Find their producer, and move it here. 'raftlog mirror status --partitions' shows their offsets; 'raftlog topic copy --from' appends them. If the source had lost copied records, start at the first offset that it lost."
+            "Find their producer, and move it here. 'raftlog mirror status --partitions' shows their offsets; 'raftlog topic copy --from' saves them. Copy those of a compacted topic to a new topic, because they would replace newer values here. If the source had lost copied records, start at the first offset that it lost."
         );
 
     internal static bool HasErrors(IEnumerable<MirrorProblem> problems) =>

@@ -74,6 +74,30 @@ internal sealed class CopyPreflight(Invocation run, CopySide source, CopySide ta
             );
     }
 
+    /// <summary>
+    /// Checks a copy from the cluster that the target has mirrored, and whose offsets it therefore shares. Its later
+    /// records were written after the promotion.
+    /// </summary>
+    /// <exception cref="CliException">The copied records would supersede newer ones.</exception>
+    internal async Task RequireNoNewerValuesAsync(PositionSpec from, Dictionary<int, long> ends)
+    {
+        if (source.Name != target.Name || await target.FindDeleteRetentionAsync(run.Token) is null)
+            return;
+        foreach (var (partition, log) in await Partitions.ReadRangesAsync(target.Client.Admin, target.Name, run.Token))
+        {
+            if (
+                from.NamedOffsetIn(partition) is > 0 and var start
+                && start < Math.Min(log.End, ends.GetValueOrDefault(partition))
+            )
+                throw new CliException(
+                    ExitCode.Conflict,
+                    "Nothing was copied.",
+                    $"{target.Name}-{partition} is compacted, and has its own records starting at offset {start}. The copied records would replace their values, and bring deleted keys back.",
+                    "Copy into a new topic, and reconcile the keys from there. To append anyway, add --ignore-configs."
+                );
+        }
+    }
+
     /// <returns>Null if the user may not describe the configs.</returns>
     /// <exception cref="CliException">The target would lose or change records.</exception>
     internal async Task<ConfigComparison?> CompareConfigsAsync(

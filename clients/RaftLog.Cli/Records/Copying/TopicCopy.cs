@@ -112,6 +112,8 @@ internal sealed class TopicCopy : Verb
         var (next, ends) = await preflight.FindRangesAsync(run.Get(_from), run.Get(_until), checkpoint);
         if (checkpoint is null && run.Has(_from) && !run.Get(_skipGaps))
             await preflight.RequireTombstonesAsync(next);
+        if (checkpoint is null && run.Get(_from) is { } start && !run.Get(_ignoreConfigs))
+            await preflight.RequireNoNewerValuesAsync(start, ends);
         var configs = await preflight.CompareConfigsAsync(next, ends, run.Get(_ignoreConfigs));
         if (run.IsDryRun)
         {

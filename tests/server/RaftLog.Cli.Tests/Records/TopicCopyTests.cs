@@ -1,6 +1,7 @@
 using RaftLog.Cli.Records.Copying;
 using RaftLog.Cli.Tests.Mirrors;
 using RaftLog.Records;
+using RaftLog.Testing;
 using RaftLog.TestKit.Processes;
 
 namespace RaftLog.Cli.Tests.Records;
@@ -270,6 +271,25 @@ public class TopicCopyTests(LiveCluster live)
         (await scene.RunAsync("topic copy orders payments --from @1")).Fails(ExitCode.Conflict, "tombstones");
 
         await scene.DoAsync("topic copy orders payments --from @1 --skip-gaps");
+    }
+
+    [Fact]
+    public async Task The_uncopied_records_of_a_failover_do_not_replace_newer_values()
+    {
+        await using var old = await EmbeddedBroker.StartAsync(cancellationToken: Ct);
+        await using var promoted = await EmbeddedBroker.StartAsync(cancellationToken: Ct);
+        var shell = live.UnauthorizedUser();
+        await shell.DoAsync($"profile add new -b {promoted.BootstrapServers}");
+        foreach (var (broker, value) in new[] { (old, "uncopied"), (promoted, "newer") })
+        {
+            await shell.DoAsync($"topic create users -p 1 -c cleanup.policy=compact -b {broker.BootstrapServers}");
+            await shell.DoAsync($"produce users --key ann -b {broker.BootstrapServers}", $"copied\n{value}\n");
+        }
+
+        var copy = $"topic copy users users --from @1 -b {old.BootstrapServers} --to-profile new";
+
+        (await shell.RunAsync(copy)).Fails(ExitCode.Conflict, "would replace their values");
+        await shell.DoAsync($"{copy} --ignore-configs");
     }
 
     [Fact]
