@@ -24,20 +24,13 @@ public static class MirroredSchemas
     /// <param name="registration">Has the id and the version number.</param>
     /// <param name="source">The mirror's source.</param>
     /// <param name="isDeleted">True if the version is soft-deleted.</param>
-    /// <param name="keeps">True if copied versions stay although the source lacks them.</param>
     /// <exception cref="RegistryException">The id has another schema here.</exception>
-    public static SchemaDecision<bool> Copy(
-        SchemaImage image,
-        Registration registration,
-        string source,
-        bool isDeleted,
-        bool keeps = false
-    )
+    public static SchemaDecision<bool> Copy(SchemaImage image, Registration registration, string source, bool isDeleted)
     {
         if (ContentOf(image, registration) is not var (key, id, records))
             return new([], false);
         if (image.Find(key) is { } replaced && replaced.Id != id)
-            records.AddRange(Archive(image, key, replaced.Id, keeps ? null : source));
+            records.AddRange(Archive(image, key, replaced.Id));
         var version = new StoredVersion(id, isDeleted, source);
         if (image.Find(key) != version)
             records.Add(new SchemaVersionRecord(key, version));
@@ -106,7 +99,8 @@ public static class MirroredSchemas
                 {
                     SchemaVersionRecord(var key, { Deleted: true }) when image.Find(key) is { Deleted: false } =>
                         $"{key}",
-                    SubjectSettingsRecord("", null) => "the global config",
+                    SubjectSettingsRecord("", var settings) when settings is null || ResetsLevel(settings) =>
+                        "the global config",
                     SubjectSettingsRecord(var subject, null) => $"the config of subject '{subject}'",
                     _ => null,
                 }
@@ -119,6 +113,11 @@ public static class MirroredSchemas
                 $"The source lacks copied versions or configs: {first}{(others.Count > 0 ? $", and {others.Count} more" : "")}."
             )
             : decision;
+
+        // A registry reports the default level if it has none.
+        bool ResetsLevel(SubjectSettings settings) =>
+            settings.Compatibility == SchemaImage.Defaults.Compatibility
+            && (image.OwnSettings("").Compatibility ?? settings.Compatibility) != settings.Compatibility;
     }
 
     /// <summary>
@@ -153,19 +152,10 @@ public static class MirroredSchemas
     /// Moves a version to the <see cref="SchemaArchive"/>. A schema whose references are rewritten gets fingerprints of
     /// its own, because the same text with the old references now has another meaning.
     /// </summary>
-    private static IEnumerable<SchemaRecord> Archive(
-        SchemaImage image,
-        SubjectVersion key,
-        int id,
-        string? removingSource
-    )
+    private static IEnumerable<SchemaRecord> Archive(SchemaImage image, SubjectVersion key, int id)
     {
         var archive = ArchiveKeyOf(image, key.Subject, id);
-
-        // A pass that follows removals deletes the copied referrers too.
-        var isReferenced = image
-            .ReferrersOf(key, withDeleted: false)
-            .Any(each => removingSource is null || image.Find(each)?.Mirror != removingSource);
+        var isReferenced = image.ReferrersOf(key, withDeleted: false).Any();
         yield return new SchemaVersionRecord(archive, new(id, Deleted: !isReferenced));
         foreach (var referrer in image.ReferrersOf(key, withDeleted: true).Select(image.IdOf).Distinct().Order())
         {

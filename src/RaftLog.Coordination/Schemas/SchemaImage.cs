@@ -14,7 +14,7 @@ public sealed record SchemaImage
     /// <summary>The estimated memory of a record and its index entries, without its strings.</summary>
     private const int EntryBytes = 512;
 
-    private static readonly SubjectSettings Defaults = new("BACKWARD", Mode: SubjectSettings.ReadWrite);
+    internal static readonly SubjectSettings Defaults = new("BACKWARD", Mode: SubjectSettings.ReadWrite);
 
     /// <summary>The registry without any record.</summary>
     public static SchemaImage Empty { get; } = new();

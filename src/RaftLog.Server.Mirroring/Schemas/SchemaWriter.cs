@@ -47,13 +47,7 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
                     problems.Add(
                         Problems.SchemaRejected($"It references {missing}, which is not copied.").For(version.Subject)
                     );
-                else if (
-                    await TrySendAsync(
-                        version.Subject,
-                        RequestFor("PUT", version),
-                        keeps: !_inSync.Contains(TargetOf("subjects"))
-                    )
-                )
+                else if (await TrySendAsync(version.Subject, RequestFor("PUT", version)))
                     stored.Add(version.Key);
             }
 
@@ -138,10 +132,8 @@ internal sealed class SchemaWriter(string mirror, Func<RegistryRequest, Cancella
             version.Body
         );
 
-    private string TargetOf(string path) => $"/mirrors/{mirror}/{path}";
-
     private RegistryRequest Request(string method, string path, JsonObject body) =>
-        new(method, TargetOf(path), Sender: null, Encoding.UTF8.GetBytes(body.ToJsonString()));
+        new(method, $"/mirrors/{mirror}/{path}", Sender: null, Encoding.UTF8.GetBytes(body.ToJsonString()));
 
     private async Task<MirrorProblem?> FindProblemAsync(RegistryRequest request, CancellationToken ct)
     {

@@ -106,12 +106,6 @@ internal static class MirrorRoutes
         return image =>
             call.HasMoved(call.Subject)
                 ? MirroredSchemas.CopyId(image, registration)
-                : MirroredSchemas.Copy(
-                    image,
-                    registration,
-                    call.Mirror ?? "",
-                    call.Flag("isDeleted"),
-                    call.Flag("keeps")
-                );
+                : MirroredSchemas.Copy(image, registration, call.Mirror ?? "", call.Flag("isDeleted"));
     }
 }
