@@ -113,6 +113,7 @@ internal sealed record MirrorTopic(
 /// The reason that nothing is copied, or that the source has more records after the promotion.
 /// </param>
 /// <param name="Aborted">The transactions that the promotion aborted, as far as the leader still knows them.</param>
+/// <param name="NewestRecordAt">The largest timestamp of the records on the leader's disk.</param>
 internal sealed record MirrorPartition(
     string Topic,
     int Partition,
@@ -125,7 +126,8 @@ internal sealed record MirrorPartition(
     Int64Text? LastStableOffset = null,
     int AbortedTransactions = 0,
     MirrorProblem? Problem = null,
-    IReadOnlyList<MirrorTransaction>? Aborted = null
+    IReadOnlyList<MirrorTransaction>? Aborted = null,
+    long? NewestRecordAt = null
 )
 {
     internal bool HasOpenTransaction => LastStableOffset?.Value < EndOffset?.Value;

@@ -146,6 +146,9 @@ public sealed class Partition : IReplicaListener
     /// <summary>The size on disk, including snapshots and indexes of known size.</summary>
     public long SizeInBytes => _log.Store.Bytes;
 
+    /// <summary>The largest timestamp of the records on disk; -1 if there is none.</summary>
+    public long MaxTimestampMs => _log.Store.MaxTimestampMs;
+
     /// <summary>
     /// True while this replica may have lost acknowledged entries and its leader is refilling it. Until the refill
     /// ends, its vote counts as that of a suspect replica.

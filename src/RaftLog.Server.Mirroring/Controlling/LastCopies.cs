@@ -56,7 +56,7 @@ internal sealed class LastCopies(
             || (
                 copy.State != MirrorCondition.Copying
                 && retentionMs >= 0
-                && services.NowMs - copy.CompleteAt > retentionMs
+                && services.NowMs - (copy.NewestRecordAt ?? copy.CompleteAt) > retentionMs
             );
     }
 

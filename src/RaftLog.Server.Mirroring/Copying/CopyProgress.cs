@@ -74,8 +74,8 @@ internal sealed class CopyProgress(long nowMs)
         {
             var reportedFromMs = isTransient ? nowMs + GraceMs : nowMs;
 
-            // An outage must not hide from a forced promotion that the source had another topic.
-            if (_problem?.Problem != Problems.Recreated)
+            // An outage must not hide from a forced promotion that the source has lost the records.
+            if (problem.IsLossAtSource() || !HasLastingLoss(nowMs))
                 _problem = (problem, Math.Min(reportedFromMs, _problem?.ReportedFromMs ?? long.MaxValue));
             _isCopying = false;
         }
@@ -113,4 +113,7 @@ internal sealed class CopyProgress(long nowMs)
             };
         }
     }
+
+    private bool HasLastingLoss(long nowMs) =>
+        _problem is var (problem, reportedFromMs) && problem.IsLossAtSource() && reportedFromMs <= nowMs;
 }

@@ -56,7 +56,8 @@ internal sealed record LedPartition(MirrorImage Mirror, TopicMirror Origin, Part
                 .. Partition
                     .Mirror.ListAbortedByPromotion()
                     .Select(static each => new MirrorTransaction(each.ProducerId, each.FirstOffset.Value)),
-            ]
+            ],
+            NewestRecordAt: Partition.MaxTimestampMs is >= 0 and var newest ? newest : null
         );
     }
 }

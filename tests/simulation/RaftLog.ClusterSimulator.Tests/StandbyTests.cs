@@ -43,6 +43,12 @@ public sealed class StandbyTests
         SimulateAsync(async () =>
         {
             var (primary, standby) = await StartWithRegistryAsync(clusterId);
+            await EventuallyAsync(async () =>
+                (await SendAsync(primary, new("PUT", "/config", """{"compatibility":"FULL"}""")))?.Contains(
+                    "FULL",
+                    StringComparison.Ordinal
+                ) == true
+            );
             await RegisterAsync(primary, standby);
 
             primary.Kill(1);
@@ -51,6 +57,7 @@ public sealed class StandbyTests
             await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(70));
 
             Assert.Equal(("[]", Subjects), (await ListSubjectsAsync(primary), await ListSubjectsAsync(standby)));
+            Assert.Contains("FULL", await SendAsync(standby, new("GET", "/config")), StringComparison.Ordinal);
         });
 
     [Fact]
@@ -129,9 +136,13 @@ public sealed class StandbyTests
         });
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task A_forced_promotion_disables_a_retention_that_would_delete_the_last_copy(bool isCutOff) =>
+    [InlineData("", "3600000")]
+    [InlineData("cut off", "3600000")]
+    [InlineData("stopped", "60000")]
+    public Task A_forced_promotion_disables_a_retention_that_would_delete_the_last_copy(
+        string source,
+        string retention
+    ) =>
         SimulateAsync(async () =>
         {
             var (primary, standby) = await StartMirrorAsync();
@@ -139,17 +150,18 @@ public sealed class StandbyTests
                 ConfigResourceType.Topic,
                 Orders.Topic,
                 TopicConfigs.RetentionMs,
-                "60000"
+                retention
             );
             await EventuallyAsync(() =>
                 standby.Image(1).TopicsByName[Orders.Topic].Configs.ContainsKey(TopicConfigs.RetentionMs)
             );
             await primary.Operator.TryDeleteTopicAsync(Orders.Topic);
-            if (isCutOff)
-            {
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(30));
+            if (source == "cut off")
                 primary.Kill(1);
-                await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(70));
-            }
+            if (source == "stopped")
+                await ApplyAsync(standby, "stop", "{}");
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(40));
 
             var problems = await ApplyAsync(standby, "promote", Force);
 
