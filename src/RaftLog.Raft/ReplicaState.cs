@@ -8,7 +8,7 @@ namespace RaftLog.Raft;
 /// </summary>
 internal sealed class ReplicaState
 {
-    /// <summary>Far more than the elections between two backups, and far less than an unclean election's step.</summary>
+    /// <summary>Far more than the elections since a backup, and far less than an unclean election's step.</summary>
     private const int LostTermsMax = 10_000;
 
     private readonly IRandom _random;
@@ -263,7 +263,8 @@ internal sealed class ReplicaState
         // The step is random, because one backup can be restored twice.
         if (_mayHaveLostTerms)
             Term = new(checked(Term.Value + LostTermsMax + _random.Next(LostTermsMax)));
-        (Term, Vote, VoteReplica, _mayHaveLostTerms) = (Term.Next(), Self.Node, Self.ReplicaUuid, false);
+        _mayHaveLostTerms = false;
+        (Term, Vote, VoteReplica) = (Term.Next(), Self.Node, Self.ReplicaUuid);
         ClearLeader(new Member(NodeId.None, Guid.Empty));
         Become(RaftRole.Candidate);
         RestartElectionTimer(newTimeout: true);
