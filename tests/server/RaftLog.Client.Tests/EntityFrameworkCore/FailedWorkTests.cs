@@ -311,13 +311,13 @@ public class FailedWorkTests
         Assert.SkipUnless(Scene.HasServer && !Scene.IsMySql, "needs RAFTLOG_POSTGRES");
         return RunAsync([], async shop =>
         {
-            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            await shop.Database.OpenConnectionAsync(Ct);
             await shop.Database.ExecuteSqlRawAsync(
                 """CREATE SCHEMA acme; CREATE TABLE acme."RaftLogOutboxLease" (LIKE "RaftLogOutboxLease")""",
                 Ct
             );
             await Faults.AddRecordAsync(shop, 1);
-            await shop.Database.ExecuteSqlRawAsync("SET LOCAL search_path TO acme", Ct);
+            await shop.Database.ExecuteSqlRawAsync("SET search_path TO acme", Ct);
 
             var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
 
