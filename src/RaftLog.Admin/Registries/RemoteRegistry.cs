@@ -113,12 +113,18 @@ internal abstract class RemoteRegistry
     {
         var json = await TryGetOptionalAsync("v1/metadata/id", JsonValueKind.Object);
         var history = json?.TryGetProperty("history", out var text) == true ? text.ToString() : null;
+        int? versions =
+            json?.TryGetProperty("versionCount", out var number) == true
+            && number.ValueKind == JsonValueKind.Number
+            && number.TryGetInt32(out var count)
+                ? count
+                : null;
         foreach (var name in (string[])["scope", "clusters", "kafka-cluster"])
             json =
                 json is { ValueKind: JsonValueKind.Object } owner && owner.TryGetProperty(name, out var member)
                     ? member
                     : null;
-        return new(json?.ToString(), history);
+        return new(json?.ToString(), history, versions);
     }
 
     internal Task<List<string>> SubjectsAsync(bool withDeleted) =>

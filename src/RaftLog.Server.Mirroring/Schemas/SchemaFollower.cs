@@ -132,6 +132,12 @@ internal sealed class SchemaFollower(
 
     private bool IsExcluded(string subject) => NamePatterns.AnyMatches(options.ExcludedSubjects, subject);
 
+    private bool LacksReference(RegistryContents contents) =>
+        contents
+            .Versions.SelectMany(static each => each.References)
+            .Except(contents.Versions.Select(static each => each.Key))
+            .Any(each => !IsExcluded(each.Subject));
+
     private async Task<List<MirrorProblem>> TryAsync(
         Func<SourceRegistry, RegistryIdentity, Task<List<MirrorProblem>>> pass,
         CancellationToken ct
@@ -184,13 +190,19 @@ internal sealed class SchemaFollower(
             maxId is { } highest ? await FindChangedAsync(source, cache, highest)
             : scans || cache.LastMaxId is not null ? null // The id in the request may have been deleted.
             : [];
-        scans |= maxId is null || changed is null || startedMs >= cache.NextScanMs;
+
+        // A version that has the schema of another subject gets no new id.
+        var hasOtherVersions = identity.VersionCount - cache.VersionCount > maxId - cache.LastMaxId;
+        scans |= maxId is null || changed is null || hasOtherVersions || startedMs >= cache.NextScanMs;
         if (!scans && changed is { Count: 0 } && !Problems.HasErrors(cache.Problems))
             return [.. cache.Problems, .. cache.Warnings];
         var earlier = changed is null ? null : cache.Contents;
         var contents = await RegistryContents.ReadAsync(source, IsExcluded, [], earlier, changed, scans);
-        if (await source.ReadIdentityAsync() is var current && current != identity)
+        var current = await source.ReadIdentityAsync();
+        if ((current.ClusterId, current.History) != (identity.ClusterId, identity.History))
             return await CopyAsync(source, current, scans, ct);
+        if (!scans && LacksReference(contents))
+            return await CopyAsync(source, identity, scans: true, ct);
         cache.Problems = await cache.Writer.WriteAsync(contents, ct);
         if (scans)
         {
@@ -202,6 +214,7 @@ internal sealed class SchemaFollower(
         // The source can report an id before it lists its version, so an id that is not found gets a second scan.
         var isRead = maxId == cache.LastMaxId || contents.Ids.Contains(maxId ?? 0);
         (cache.Contents, cache.LastMaxId, cache.ReadToId) = (contents, maxId, isRead ? maxId : null);
+        cache.VersionCount = identity.VersionCount;
         return [.. cache.Problems, .. cache.Warnings];
     }
 
@@ -232,6 +245,9 @@ internal sealed class SchemaFollower(
         /// The source has no id up to this one that <see cref="Contents"/> lacks; null if that is unknown.
         /// </summary>
         internal int? ReadToId { get; set; }
+
+        /// <summary>The number of versions that the source reported before the last read.</summary>
+        internal int? VersionCount { get; set; }
 
         internal long NextScanMs { get; set; }
     }

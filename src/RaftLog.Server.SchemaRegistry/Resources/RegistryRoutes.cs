@@ -72,6 +72,7 @@ internal static class RegistryRoutes
                 },
             },
             ["history"] = $"{call.TopicId:N}{call.History}",
+            ["versionCount"] = call.Image.Subjects.Values.Sum(static versions => versions.Count),
         }),
         new("GET /v1/metadata/version", null, static _ => new JsonObject
         {

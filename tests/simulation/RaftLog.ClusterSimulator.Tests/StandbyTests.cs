@@ -89,6 +89,24 @@ public sealed class StandbyTests
         });
 
     [Fact]
+    public Task A_version_without_a_new_id_does_not_wait_for_a_scan() =>
+        SimulateAsync(async () =>
+        {
+            const string Versions = "/subjects/other/versions";
+            var (primary, standby) = await StartWithRegistryAsync();
+            await RegisterAsync(primary, standby);
+            foreach (var (schema, expected) in new[] { ("null", "[1]"), ("int", "[1,2]") })
+            {
+                await SendAsync(primary, new("PUT", "/config/other", """{"compatibility":"NONE"}"""));
+                await SendAsync(primary, new("POST", Versions, $$"""{"schema":"\"{{schema}}\""}"""));
+
+                await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(12));
+
+                Assert.Equal(expected, await SendAsync(standby, new("GET", Versions)));
+            }
+        });
+
+    [Fact]
     public Task A_deletion_just_before_the_hourly_read_of_all_schemas_is_followed() =>
         SimulateAsync(
             async () =>
