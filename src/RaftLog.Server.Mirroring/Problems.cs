@@ -205,7 +205,7 @@ internal static class Problems
         Warning(
             "schemasOnlyHere",
             $"{detail} The source may have lost them, so they are kept here.",
-            "If they are lost, copy them back with 'raftlog schema import'. If they were deleted at the source, stop the mirror, delete them here, and start it again."
+            "If they are lost, copy them back with 'raftlog schema import', and check each subject's latest version, because a lost one can follow a newer one. If they were deleted at the source, stop the mirror, delete them here, and start it again."
         );
 
     internal static MirrorProblem SubjectMoved { get; } =
