@@ -49,11 +49,12 @@ internal sealed class GroupFollower(
         var copiesShares = services.Cluster.Image.FormatLevel >= ClusterFeatures.BranchLevel;
         var isAll = promoted.Count > 0 && promoted.Count == topics.Count;
 
-        // A group may be missing from the list for lack of an ACL, so only its offsets show that it is gone.
+        // A group may be missing from the list for lack of an ACL, so only its offsets show that it is gone. An empty
+        // source is not asked, because it would create its offsets topic, which prevents its restore.
         var (groups, failures) = await ReadEachAsync(
             listed
                 .Select(static group => group.GroupId)
-                .Union(copied.Select(static group => group.Key))
+                .Union(copied.Where(group => group.Any(metadata.Has)).Select(static group => group.Key))
                 .Except(copiesShares ? [] : shares),
             topics,
             (id, token) =>
@@ -188,7 +189,7 @@ internal sealed class GroupFollower(
         [
             .. from each in groups
             from name in copied[each.Key].Except(each.Value.Keys)
-            where name.Partition < metadata.PartitionCountOf(name.Topic)
+            where metadata.Has(name)
             select (each.Key, name),
         ];
         if (missing.Count == 0)

@@ -62,6 +62,8 @@ internal sealed class SourceMetadata(MetadataResponse response)
 
     internal int PartitionCountOf(string topic) => _topics.GetValueOrDefault(topic)?.Partitions.Count ?? 0;
 
+    internal bool Has(TopicPartition name) => name.Partition < PartitionCountOf(name.Topic);
+
     /// <summary>Omits the partitions that the source lacks.</summary>
     internal Dictionary<TopicPartition, int> EpochsOf(IEnumerable<TopicPartition> names) =>
         names.Where(_partitions.ContainsKey).ToDictionary(static name => name, name => _partitions[name].LeaderEpoch);

@@ -89,6 +89,20 @@ public sealed class StandbyTests
         });
 
     [Fact]
+    public Task The_mirror_creates_no_topic_in_an_empty_primary_that_awaits_its_restore() =>
+        SimulateAsync(async () =>
+        {
+            var (primary, _) = await StartMirrorAsync(clusterId: "q1Sh-9_ISia_zwGINzRvyQ");
+
+            primary.Kill(1);
+            primary.Wipe(1);
+            await primary.StartAsync(1);
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(70));
+
+            Assert.Empty(primary.Image(1).TopicsByName);
+        });
+
+    [Fact]
     public Task A_version_without_a_new_id_does_not_wait_for_a_scan() =>
         SimulateAsync(async () =>
         {
@@ -337,10 +351,12 @@ public sealed class StandbyTests
     /// <summary>Completes at the first checkpoint, which has one record, and offset 0 in the last partition.</summary>
     private static async Task<(ScenarioCluster Primary, ScenarioCluster Standby)> StartMirrorAsync(
         int formatLevel = ClusterFeatures.FormatLevelMax,
-        int partitions = 1
+        int partitions = 1,
+        string? clusterId = null
     )
     {
-        var primary = await ScenarioCluster.FormedAsync(1);
+        var primary = new ScenarioCluster(1) { ClusterId = clusterId };
+        await primary.StartAsync(1);
         await primary.Operator.CreateTopicAsync(Orders.Topic, partitions, replicas: 1);
         await primary.ProduceAsync(Orders.Topic);
         await primary.Operator.CommitAsync(Group, new(Orders.Topic, partitions - 1), 0);
