@@ -32,7 +32,7 @@ internal static class FailoverRun
             Round = round,
             System = spec,
             Family = workload.Family,
-            Promise = workload.Level,
+            Promise = workload.Promise,
             Records = load.Records,
             Seconds = workload.Duration.TotalSeconds,
             RecordBytes = workload.RecordBytes,

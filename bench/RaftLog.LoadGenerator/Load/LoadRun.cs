@@ -60,7 +60,7 @@ internal static class LoadRun
                 Round = round,
                 System = spec,
                 Family = workload.Family,
-                Promise = workload.Level,
+                Promise = workload.Promise,
                 Records = work.Records,
                 Seconds = probe.Seconds,
                 RecordBytes = workload.RecordBytes,

@@ -133,5 +133,8 @@ internal sealed record Workload
     }
 
     /// <summary>Runs with the same name and system are rounds of one measurement.</summary>
-    internal string Name => $"{Family}, {Level}{(AcksAll ? "" : ", acks=1")}";
+    internal string Name => $"{Family}, {Promise}";
+
+    /// <summary>The durability of an acknowledged record, which tells the runs of one family apart.</summary>
+    internal string Promise => AcksAll ? Level : $"{Level}, acks=1";
 }

@@ -40,7 +40,7 @@ internal sealed class DiskLimit(string folder)
             Round = round,
             System = spec,
             Family = workload.Family,
-            Promise = workload.Level,
+            Promise = workload.Promise,
             Records = (long)(bytesPerSecond / spec.Brokers / workload.RecordBytes),
             Seconds = 1,
             RecordBytes = workload.RecordBytes,

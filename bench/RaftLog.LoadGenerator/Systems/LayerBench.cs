@@ -65,7 +65,7 @@ internal static partial class LayerBench
             Round = round,
             System = spec,
             Family = workload.Family,
-            Promise = workload.Level,
+            Promise = workload.Promise,
             Records = records,
             Seconds = seconds,
             RecordBytes = workload.RecordBytes,

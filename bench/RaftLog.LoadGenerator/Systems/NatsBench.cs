@@ -43,7 +43,7 @@ internal static partial class NatsBench
             Round = round,
             System = spec,
             Family = workload.Family,
-            Promise = workload.Level,
+            Promise = workload.Promise,
             Records = (long)Number("rate"),
             Seconds = 1,
             RecordBytes = workload.RecordBytes,
