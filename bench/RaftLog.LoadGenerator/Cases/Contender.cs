@@ -10,7 +10,9 @@ namespace RaftLog.LoadGenerator.Cases;
 internal sealed record Contender(SystemSpec System, Workload Workload)
 {
     internal bool Made(Measurement measurement) =>
-        measurement.System == System && measurement.Family == Workload.Family && measurement.Promise == Workload.Promise;
+        measurement.System == System
+        && measurement.Family == Workload.Family
+        && measurement.Promise == Workload.Promise;
 
     /// <inheritdoc/>
     public override string ToString() => $"{System}: {Workload.Name}";
