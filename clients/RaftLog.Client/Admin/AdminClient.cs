@@ -27,9 +27,9 @@ public sealed class AdminClient : IRaftLogAdminClient
     internal ClientCore Client { get; }
 
     /// <summary>Has operations that only the CLI uses, like <see cref="Configs"/> and <see cref="Topics"/>.</summary>
-    internal ClusterAdmin Cluster { get; }
-
     internal ShareAdmin Shares { get; }
+
+    internal ClusterAdmin Cluster { get; }
 
     internal ConfigAdmin Configs { get; }
 

@@ -31,7 +31,7 @@ internal sealed class OffsetDeletions
         }
     }
 
-    /// <summary>Call after a gap in the reads. A source that is rolled back meanwhile repeats its epochs.</summary>
+    /// <summary>Call after a gap in the reads. A source that was rolled back can repeat its epochs.</summary>
     internal void Reset()
     {
         lock (_lock)

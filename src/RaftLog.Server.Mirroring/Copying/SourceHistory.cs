@@ -29,7 +29,7 @@ internal static class SourceHistory
 
     /// <summary>
     /// Judges the batch that the source now has at the offset of the last copied batch. A source that was restored with
-    /// its metadata repeats its leader epochs, so the epochs alone prove nothing.
+    /// its metadata can repeat its leader epochs, so the epochs alone prove nothing.
     /// </summary>
     internal static string? CheckBatch(BatchFingerprint copied, RecordBatchHeader found) =>
         found.BaseOffset <= copied.LastOffset && BatchFingerprint.Of(found) is { } current && current != copied

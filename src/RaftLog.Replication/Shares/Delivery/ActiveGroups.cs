@@ -3,7 +3,7 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Shares.Delivery;
 
 /// <summary>
-/// The share groups that a round of the pump visits, so that a partition's unused groups cost its requests nothing. An
+/// The share groups that a round of the pump visits, so that its cost does not grow with unused groups. An
 /// idle group returns when it is advanced, when the log start moves, or when it gets its first unfinished record.
 /// </summary>
 internal sealed class ActiveGroups
