@@ -37,11 +37,11 @@ public abstract class Group(string id)
     /// <summary>Returns a member that has rejoined, and has not polled since.</summary>
     internal virtual ConsumerMemberMetadata? FindRejoined(string memberId) => null;
 
-    /// <summary>Notes a request of a rejoined member. After all signs, stores that its old batch has ended.</summary>
+    /// <summary>Notes a rejoined member's request. After both kinds, stores that its old batch has ended.</summary>
     internal virtual void RecordPoll(
         in GroupCaller caller,
         string? memberId,
-        PollSigns sign,
+        PollRequests request,
         GroupDecision decision
     ) { }
 

@@ -129,7 +129,7 @@ internal sealed class OffsetFence(GroupContext context)
 
     /// <summary>
     /// Java's client of the consumer protocol rejoins with its old id during a batch, which lasts until the
-    /// <see cref="PollSigns"/>. An application that seeks fetches no offsets, so the poll's time limit ends the wait.
+    /// <see cref="PollRequests"/>. An application that seeks fetches no offsets, so a timeout ends the wait.
     /// </summary>
     /// <remarks>Another member may have lifted the fence by then.</remarks>
     private bool MayHoldOldBatch(

@@ -81,7 +81,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         if (response.ErrorCode == ErrorCode.None)
             context.Fence.RecordRead(caller, request.GroupId, isConsumer: request.Topics is not null);
         if (response.ErrorCode == ErrorCode.None && request.Topics is not null)
-            group?.RecordPoll(caller, request.MemberId, PollSigns.FetchedOffsets, context.Decision);
+            group?.RecordPoll(caller, request.MemberId, PollRequests.FetchedOffsets, context.Decision);
         if (response.ErrorCode != ErrorCode.None)
         {
             // A group-level error has no partition results.

@@ -86,7 +86,12 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     internal override ConsumerMemberMetadata? FindRejoined(string memberId) =>
         Find(memberId)?.Metadata is { RejoinedAtMs: not null } metadata ? metadata : null;
 
-    internal override void RecordPoll(in GroupCaller caller, string? memberId, PollSigns sign, GroupDecision decision)
+    internal override void RecordPoll(
+        in GroupCaller caller,
+        string? memberId,
+        PollRequests request,
+        GroupDecision decision
+    )
     {
         var client = (caller.ClientHost, caller.ClientId);
         var member = string.IsNullOrEmpty(memberId)
@@ -96,9 +101,10 @@ internal sealed class ConsumerGroup(string id) : Group(id)
             : Find(memberId);
         if (member is not { Metadata.RejoinedAtMs: { } rejoinedAtMs })
             return;
-        var signs = sign | (member.Polled.RejoinedAtMs == rejoinedAtMs ? member.Polled.Signs : PollSigns.None);
-        _members[member.Id] = member with { Polled = (rejoinedAtMs, signs) };
-        if (signs != PollSigns.All)
+        var requests =
+            request | (member.Polled.RejoinedAtMs == rejoinedAtMs ? member.Polled.Requests : PollRequests.None);
+        _members[member.Id] = member with { Polled = (rejoinedAtMs, requests) };
+        if (requests != PollRequests.All)
             return;
         var record = new ConsumerMemberRecord(Id, member.Id, member.Metadata with { RejoinedAtMs = null });
         decision.Append(record);

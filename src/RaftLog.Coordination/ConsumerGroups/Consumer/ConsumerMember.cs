@@ -25,8 +25,8 @@ internal sealed record ConsumerMember(string Id)
 
     public bool HasTarget { get; init; }
 
-    /// <summary>The signs that this coordinator has seen since a rejoin. They are not stored.</summary>
-    internal (long RejoinedAtMs, PollSigns Signs) Polled { get; init; }
+    /// <summary>The requests that this coordinator has seen since a rejoin. They are not stored.</summary>
+    internal (long RejoinedAtMs, PollRequests Requests) Polled { get; init; }
 
     /// <summary>True if the member uses the classic protocol (JoinGroup, SyncGroup).</summary>
     internal bool IsClassic => Metadata.Classic is not null;

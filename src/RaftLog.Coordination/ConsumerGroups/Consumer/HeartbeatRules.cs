@@ -126,7 +126,7 @@ internal sealed class HeartbeatRules(
                 $"Member {memberId} is in an unknown state and must rejoin."
             );
         if (!isJoining && owned is { IsEmpty: false })
-            group!.RecordPoll(caller, memberId, PollSigns.AcknowledgedAssignment, context.Decision);
+            group!.RecordPoll(caller, memberId, PollRequests.AcknowledgedAssignment, context.Decision);
         RespondToMember(caller, request, group!, known, memberId, now);
         return null;
     }

@@ -5,7 +5,7 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// batch: a fetch from a call for the committed offsets, and an acknowledgement from Java's client before 4.3.
 /// </summary>
 [Flags]
-internal enum PollSigns
+internal enum PollRequests
 {
     None = 0,
     FetchedOffsets = 1,
