@@ -79,6 +79,9 @@ part_clients() {
 part_interop() {
   tools=kafka-python run "kcat, kafka-python, kafkajs, Kafka's tools" bash $interop/run.sh "$broker"
   run "share groups with Kafka's tools" bash $interop/shares.sh "$broker"
+  tools=legacy-clients run "clients of legacy protocol versions" bash $interop/legacy.sh "$broker"
+  tools=kerberos run "Kerberos" bash $interop/kerberos.sh "$broker" "$cli"
+  tools=botocore run "a mirror with MSK's IAM authentication" bash $interop/msk.sh "$broker" "$cli"
   run "kcat over TLS" bash $interop/tls.sh "$broker"
   tools=schema-clients run "schema registry" /usr/bin/python3 $interop/schemaregistry/run.py "$broker"
   job=release tools=kafka-python run "all clients with SASL and ACLs" bash $interop/secure.sh "$broker" "${RAFTLOG_KAFKA:-}"

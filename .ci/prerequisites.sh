@@ -51,6 +51,9 @@ install_tool() {
     postgres) [ -d /usr/lib/postgresql ] || { conda_install postgres postgresql && PATH=$cache/postgres/bin:$PATH; } ;;
     mariadb) apt_install mariadb-server ;;
     schema-clients) npm_install --prefix tests/system/interop/schemaregistry ;;
+    legacy-clients) apt_install python3-xxhash && npm_install --prefix tests/system/interop/kafka-node ;;
+    kerberos) apt_install krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit python3-gssapi faketime ;;
+    botocore) apt_install python3-botocore ;;
     pwsh) timeout 5m dotnet tool install PowerShell --version 7.6.10 --tool-path "$cache/pwsh" >/dev/null && PATH=$PATH:$cache/pwsh ;;
     *) abort "install_tool" "there is no tool '$1'" ;;
   esac

@@ -319,6 +319,15 @@ public static class TopicConfigs
             )
             .From("log.local.retention.ms")
     );
+
+    public static readonly TopicConfig<bool> MessageDownconversionEnable = Declare<bool>(
+        Boolean(
+                "message.downconversion.enable",
+                true,
+                "Whether records are converted for consumers that use Fetch 0 to 3. If false, those get UNSUPPORTED_VERSION."
+            )
+            .From("log.message.downconversion.enable")
+    );
 #pragma warning restore CS1591
 
     /// <summary>All topic configs.</summary>
@@ -396,15 +405,9 @@ public static class TopicConfigs
                 .From("log.index.size.max.bytes"),
         ];
 
-    /// <summary>The configs that Kafka 4 removed.</summary>
+    /// <summary>The configs that Kafka 4 removed, and that have no effect.</summary>
     private static ConfigDefinition[] Obsolete() =>
         [
-            Boolean(
-                    "message.downconversion.enable",
-                    true,
-                    "Whether Kafka before 4.0 converted batches for old consumers. RaftLog never converts." + StoredOnly
-                )
-                .From("log.message.downconversion.enable"),
             Text(
                     "message.format.version",
                     "3.0-IV1",

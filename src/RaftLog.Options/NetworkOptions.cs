@@ -40,4 +40,7 @@ public sealed class NetworkOptions
 
     /// <summary>The time after which an idle connection is closed.</summary>
     public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>True to serve the protocol versions that Kafka 3.9 serves and Kafka 4 has removed.</summary>
+    public bool LegacyProtocol { get; set; } = true;
 }

@@ -3,15 +3,29 @@ namespace RaftLog.Protocol;
 /// <summary>The supported versions of each API, and the header version for each API version.</summary>
 public static class Apis
 {
-    /// <summary>
-    /// The versions to advertise for a served API. These are the supported versions, except for Produce. librdkafka
-    /// before 2.11.1 compresses only if Produce v0 is advertised (KAFKA-18659), so v0-2 are advertised but rejected
-    /// when used.
-    /// </summary>
-    public static VersionRange AdvertisedVersions(ApiKey api)
+    /// <summary>The supported versions without the legacy versions, which Kafka 4 has removed (KIP-896).</summary>
+    public static VersionRange CurrentVersions(ApiKey api)
     {
         var versions = MessageTable.Get(api).Versions;
-        return api == ApiKey.Produce ? versions with { Lowest = 0 } : versions;
+        return api switch
+        {
+            ApiKey.Fetch => versions with { Lowest = 4 },
+            ApiKey.Produce => versions with { Lowest = 3 },
+            ApiKey.OffsetCommit or ApiKey.CreateTopics or ApiKey.OffsetForLeaderEpoch => versions with { Lowest = 2 },
+            ApiKey.ListOffsets
+            or ApiKey.DeleteTopics
+            or ApiKey.WriteTxnMarkers
+            or ApiKey.DescribeAcls
+            or ApiKey.CreateAcls
+            or ApiKey.DeleteAcls
+            or ApiKey.DescribeConfigs
+            or ApiKey.AlterReplicaLogDirs
+            or ApiKey.DescribeLogDirs => versions with
+            {
+                Lowest = 1,
+            },
+            _ => versions,
+        };
     }
 
     /// <summary>Whether messages of this API can be read and written in <paramref name="version"/>.</summary>

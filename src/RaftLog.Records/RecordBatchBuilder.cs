@@ -110,6 +110,13 @@ public sealed class RecordBatchBuilder(RecordBatchOptions? options = null)
         return this;
     }
 
+    /// <summary>Replaces the codec of the options. The records are compressed when the batch is finished.</summary>
+    public RecordBatchBuilder Compress(CompressionCodec codec)
+    {
+        _options = _options with { Codec = codec };
+        return this;
+    }
+
     /// <summary>Appends the finished batch to <paramref name="destination"/>. The builder keeps its records.</summary>
     public void WriteTo(IBufferWriter<byte> destination)
     {

@@ -52,6 +52,7 @@ public sealed class BrokerMetrics
         History = new RecentHistory(time ?? TimeProvider.System);
         Requests = new RequestMetrics(factory, names);
         Connections = new ConnectionMetrics(factory);
+        LegacyClients = new LegacyClientMetrics(factory);
         Certificates = new CertificateMetrics(factory);
         Access = new AccessMetrics(factory);
         Audit = new AuditMetrics(factory);
@@ -98,6 +99,9 @@ public sealed class BrokerMetrics
 
     /// <summary>Client connections.</summary>
     public ConnectionMetrics Connections { get; }
+
+    /// <summary>The clients that use legacy protocol versions.</summary>
+    internal LegacyClientMetrics LegacyClients { get; }
 
     /// <summary>The expiry of this broker's certificates.</summary>
     public CertificateMetrics Certificates { get; }

@@ -41,6 +41,9 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
     /// </summary>
     internal long? FirstStaleResponse { get; set; }
 
+    /// <summary>The number of this connection's fetches whose partitions the broker has rotated.</summary>
+    internal uint LegacyFetches { get; set; }
+
     /// <summary>The client's self-reported library (KIP-511); null until reported.</summary>
     internal (string Name, string Version)? Software { get; set; }
 

@@ -74,10 +74,13 @@ internal sealed record ProtocolViolation(string What, string Detail = "") : IRep
     internal static ProtocolViolation Version(ApiKey api, short version)
     {
         var known = MessageTable.Get(api).Versions;
-        return new(
-            $"version {version} of {api}",
-            $", which is not supported (supported versions: {known.Lowest} to {known.Highest}). Use {(version < known.Lowest ? "a newer" : "an older")} client"
-        )
+        var unsupported = $", which is not supported (supported versions: {known.Lowest} to {known.Highest})";
+        var detail =
+            known.Contains(version) ? ", which network.legacyProtocol disables. Set it to true, or upgrade the client"
+            : api is ApiKey.OffsetCommit or ApiKey.OffsetFetch && version == 0
+                ? ", which keeps offsets in ZooKeeper. Configure the client to store offsets in Kafka"
+            : $"{unsupported}. Use {(version < known.Lowest ? "a newer" : "an older")} client";
+        return new($"version {version} of {api}", detail)
         {
             // Keep the version out of the log rate-limit key: unauthenticated clients could send all 65,536 values.
             RepeatName = $"a version of {api}",

@@ -64,7 +64,7 @@ internal sealed class BrokerApiVersions
     /// </summary>
     private static VersionRange ClientVersions(ApiKey api)
     {
-        var versions = MessageTable.Get(api).Versions;
+        var versions = Apis.CurrentVersions(api);
         return api switch
         {
             ApiKey.Produce => versions with { Highest = 13 },

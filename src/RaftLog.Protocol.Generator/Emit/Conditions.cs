@@ -38,7 +38,7 @@ internal static class Conditions
         if (field.IsLazy)
             return field.IsList
                 ? $"({value} is null || {value}.Count == 0)"
-                : $"({value} is null || {value}.IsDefault())";
+                : $"({value} is null || {value}.HasOnlyDefaults())";
         if (field.Kind == WireKind.Records)
             return $"{value}.IsNull";
         if (field.Default == "null")

@@ -91,7 +91,7 @@ internal static class MessageEmitter
     private static void EmitDefaultCheck(SourceText source, RowModel row)
     {
         source.Line();
-        source.Open("internal bool IsDefault()");
+        source.Open("internal bool HasOnlyDefaults()");
         foreach (var field in row.Fields)
             source.Line($"if (!({Conditions.IsDefault(field)})) return false;");
         source.Line("return true;");

@@ -1,9 +1,9 @@
 namespace RaftLog.Protocol.Messages;
 
 /// <summary>
-/// AlterReplicaLogDirs (key 34), request, versions 1-2. Assigns replicas to a broker's log directories.
+/// AlterReplicaLogDirs (key 34), request, versions 0-2. Assigns replicas to a broker's log directories.
 /// </summary>
-[KafkaMessage(ApiKey.AlterReplicaLogDirs, MessageKind.Request, "1-2", Flexible = "2+")]
+[KafkaMessage(ApiKey.AlterReplicaLogDirs, MessageKind.Request, "0-2", Flexible = "2+")]
 public sealed partial class AlterReplicaLogDirsRequest
 {
     public partial List<AlterReplicaLogDir> Dirs { get; set; }
@@ -23,8 +23,8 @@ public sealed partial class AlterReplicaLogDirsRequest
     }
 }
 
-/// <summary>AlterReplicaLogDirs (key 34), response, versions 1-2. An error for each replica.</summary>
-[KafkaMessage(ApiKey.AlterReplicaLogDirs, MessageKind.Response, "1-2", Flexible = "2+")]
+/// <summary>AlterReplicaLogDirs (key 34), response, versions 0-2. An error for each replica.</summary>
+[KafkaMessage(ApiKey.AlterReplicaLogDirs, MessageKind.Response, "0-2", Flexible = "2+")]
 public sealed partial class AlterReplicaLogDirsResponse
 {
     public partial int ThrottleTimeMs { get; set; }

@@ -1,7 +1,7 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>CreateAcls (key 30), request, versions 1-3. Creates ACLs.</summary>
-[KafkaMessage(ApiKey.CreateAcls, MessageKind.Request, "1-3", Flexible = "2+")]
+/// <summary>CreateAcls (key 30), request, versions 0-3. Creates ACLs.</summary>
+[KafkaMessage(ApiKey.CreateAcls, MessageKind.Request, "0-3", Flexible = "2+")]
 public sealed partial class CreateAclsRequest
 {
     public partial List<AclCreation> Creations { get; set; }
@@ -25,8 +25,8 @@ public sealed partial class CreateAclsRequest
     }
 }
 
-/// <summary>CreateAcls (key 30), response, versions 1-3. The outcome per ACL, in request order.</summary>
-[KafkaMessage(ApiKey.CreateAcls, MessageKind.Response, "1-3", Flexible = "2+")]
+/// <summary>CreateAcls (key 30), response, versions 0-3. The outcome per ACL, in request order.</summary>
+[KafkaMessage(ApiKey.CreateAcls, MessageKind.Response, "0-3", Flexible = "2+")]
 public sealed partial class CreateAclsResponse
 {
     public partial int ThrottleTimeMs { get; set; }

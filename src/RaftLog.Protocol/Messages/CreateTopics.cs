@@ -1,7 +1,7 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>CreateTopics (key 19), request, versions 2-7. Creates topics.</summary>
-[KafkaMessage(ApiKey.CreateTopics, MessageKind.Request, "2-7", Flexible = "5+")]
+/// <summary>CreateTopics (key 19), request, versions 0-7. Creates topics.</summary>
+[KafkaMessage(ApiKey.CreateTopics, MessageKind.Request, "0-7", Flexible = "5+")]
 public sealed partial class CreateTopicsRequest
 {
     public partial List<CreatableTopic> Topics { get; set; }
@@ -44,9 +44,9 @@ public sealed partial class CreateTopicsRequest
 }
 
 /// <summary>
-/// CreateTopics (key 19), response, versions 2-7. The outcome per topic, with its configs (v5+) and id (v7+).
+/// CreateTopics (key 19), response, versions 0-7. The outcome per topic, with its configs (v5+) and id (v7+).
 /// </summary>
-[KafkaMessage(ApiKey.CreateTopics, MessageKind.Response, "2-7", Flexible = "5+")]
+[KafkaMessage(ApiKey.CreateTopics, MessageKind.Response, "0-7", Flexible = "5+")]
 public sealed partial class CreateTopicsResponse
 {
     [Field("2+")]

@@ -1,7 +1,7 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DeleteAcls (key 31), request, versions 1-3. Deletes the ACLs that match filters.</summary>
-[KafkaMessage(ApiKey.DeleteAcls, MessageKind.Request, "1-3", Flexible = "2+")]
+/// <summary>DeleteAcls (key 31), request, versions 0-3. Deletes the ACLs that match filters.</summary>
+[KafkaMessage(ApiKey.DeleteAcls, MessageKind.Request, "0-3", Flexible = "2+")]
 public sealed partial class DeleteAclsRequest
 {
     public partial List<DeleteAclsFilter> Filters { get; set; }
@@ -28,8 +28,8 @@ public sealed partial class DeleteAclsRequest
     }
 }
 
-/// <summary>DeleteAcls (key 31), response, versions 1-3. The ACLs each filter deleted.</summary>
-[KafkaMessage(ApiKey.DeleteAcls, MessageKind.Response, "1-3", Flexible = "2+")]
+/// <summary>DeleteAcls (key 31), response, versions 0-3. The ACLs each filter deleted.</summary>
+[KafkaMessage(ApiKey.DeleteAcls, MessageKind.Response, "0-3", Flexible = "2+")]
 public sealed partial class DeleteAclsResponse
 {
     public partial int ThrottleTimeMs { get; set; }

@@ -1,7 +1,7 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DeleteTopics (key 20), request, versions 1-6. Deletes topics by name or, in v6+, by id.</summary>
-[KafkaMessage(ApiKey.DeleteTopics, MessageKind.Request, "1-6", Flexible = "4+")]
+/// <summary>DeleteTopics (key 20), request, versions 0-6. Deletes topics by name or, in v6+, by id.</summary>
+[KafkaMessage(ApiKey.DeleteTopics, MessageKind.Request, "0-6", Flexible = "4+")]
 public sealed partial class DeleteTopicsRequest
 {
     [Field("6+")]
@@ -22,8 +22,8 @@ public sealed partial class DeleteTopicsRequest
     }
 }
 
-/// <summary>DeleteTopics (key 20), response, versions 1-6. The outcome per topic.</summary>
-[KafkaMessage(ApiKey.DeleteTopics, MessageKind.Response, "1-6", Flexible = "4+")]
+/// <summary>DeleteTopics (key 20), response, versions 0-6. The outcome per topic.</summary>
+[KafkaMessage(ApiKey.DeleteTopics, MessageKind.Response, "0-6", Flexible = "4+")]
 public sealed partial class DeleteTopicsResponse
 {
     [Field("1+")]

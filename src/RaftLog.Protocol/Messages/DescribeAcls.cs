@@ -1,7 +1,7 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeAcls (key 29), request, versions 1-3. Lists the ACLs that match a filter.</summary>
-[KafkaMessage(ApiKey.DescribeAcls, MessageKind.Request, "1-3", Flexible = "2+")]
+/// <summary>DescribeAcls (key 29), request, versions 0-3. Lists the ACLs that match a filter.</summary>
+[KafkaMessage(ApiKey.DescribeAcls, MessageKind.Request, "0-3", Flexible = "2+")]
 public sealed partial class DescribeAclsRequest
 {
     public partial sbyte ResourceTypeFilter { get; set; }
@@ -23,8 +23,8 @@ public sealed partial class DescribeAclsRequest
     public partial sbyte PermissionType { get; set; }
 }
 
-/// <summary>DescribeAcls (key 29), response, versions 1-3. The matching ACLs by resource.</summary>
-[KafkaMessage(ApiKey.DescribeAcls, MessageKind.Response, "1-3", Flexible = "2+")]
+/// <summary>DescribeAcls (key 29), response, versions 0-3. The matching ACLs by resource.</summary>
+[KafkaMessage(ApiKey.DescribeAcls, MessageKind.Response, "0-3", Flexible = "2+")]
 public sealed partial class DescribeAclsResponse
 {
     public partial int ThrottleTimeMs { get; set; }

@@ -1,9 +1,9 @@
 namespace RaftLog.Protocol.Messages;
 
 /// <summary>
-/// DescribeConfigs (key 32), request, versions 1-4. Queries the configs of topics, brokers or groups.
+/// DescribeConfigs (key 32), request, versions 0-4. Queries the configs of topics, brokers or groups.
 /// </summary>
-[KafkaMessage(ApiKey.DescribeConfigs, MessageKind.Request, "1-4", Flexible = "4+")]
+[KafkaMessage(ApiKey.DescribeConfigs, MessageKind.Request, "0-4", Flexible = "4+")]
 public sealed partial class DescribeConfigsRequest
 {
     public partial List<DescribeConfigsResource> Resources { get; set; }
@@ -27,9 +27,9 @@ public sealed partial class DescribeConfigsRequest
 }
 
 /// <summary>
-/// DescribeConfigs (key 32), response, versions 1-4. Entries with their sources, synonyms and documentation.
+/// DescribeConfigs (key 32), response, versions 0-4. Entries with their sources, synonyms and documentation.
 /// </summary>
-[KafkaMessage(ApiKey.DescribeConfigs, MessageKind.Response, "1-4", Flexible = "4+")]
+[KafkaMessage(ApiKey.DescribeConfigs, MessageKind.Response, "0-4", Flexible = "4+")]
 public sealed partial class DescribeConfigsResponse
 {
     public partial int ThrottleTimeMs { get; set; }
@@ -58,6 +58,9 @@ public sealed partial class DescribeConfigsResponse
         public partial string? Value { get; set; }
 
         public partial bool ReadOnly { get; set; }
+
+        [Field("0")]
+        public partial bool IsDefault { get; set; }
 
         [Field("1+", Default = -1)]
         public partial sbyte ConfigSource { get; set; }

@@ -1,7 +1,7 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>DescribeLogDirs (key 35), request, versions 1-4. Queries each replica's disk usage.</summary>
-[KafkaMessage(ApiKey.DescribeLogDirs, MessageKind.Request, "1-4", Flexible = "2+")]
+/// <summary>DescribeLogDirs (key 35), request, versions 0-5. Queries each replica's disk usage.</summary>
+[KafkaMessage(ApiKey.DescribeLogDirs, MessageKind.Request, "0-5", Flexible = "2+")]
 public sealed partial class DescribeLogDirsRequest
 {
     /// <summary>Null for all topics.</summary>
@@ -16,8 +16,8 @@ public sealed partial class DescribeLogDirsRequest
     }
 }
 
-/// <summary>DescribeLogDirs (key 35), response, versions 1-4. Sizes by directory, topic and partition.</summary>
-[KafkaMessage(ApiKey.DescribeLogDirs, MessageKind.Response, "1-4", Flexible = "2+")]
+/// <summary>DescribeLogDirs (key 35), response, versions 0-5. Sizes by directory, topic and partition.</summary>
+[KafkaMessage(ApiKey.DescribeLogDirs, MessageKind.Response, "0-5", Flexible = "2+")]
 public sealed partial class DescribeLogDirsResponse
 {
     public partial int ThrottleTimeMs { get; set; }
@@ -40,6 +40,9 @@ public sealed partial class DescribeLogDirsResponse
 
         [Field("4+", Default = -1)]
         public partial long UsableBytes { get; set; }
+
+        [Field("5+")]
+        public partial bool IsCordoned { get; set; }
     }
 
     public sealed partial class DescribeLogDirsTopic

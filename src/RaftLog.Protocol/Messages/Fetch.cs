@@ -1,14 +1,14 @@
 namespace RaftLog.Protocol.Messages;
 
 /// <summary>
-/// Fetch (key 1), request, versions 4-16. Fetches records from the given offsets, waiting until enough bytes are
+/// Fetch (key 1), request, versions 0-16. Fetches records from the given offsets, waiting until enough bytes are
 /// available.
 /// </summary>
 /// <remarks>
 /// v4 isolation level; v7 fetch sessions (KIP-227); v9 leader epoch; v11 rack (KIP-392); v12 flexible, diverging
 /// epochs; v13 names topics by id; v15 moves the replica id into a tag; v16 endpoints of new leaders.
 /// </remarks>
-[KafkaMessage(ApiKey.Fetch, MessageKind.Request, "4-16", Flexible = "12+")]
+[KafkaMessage(ApiKey.Fetch, MessageKind.Request, "0-16", Flexible = "12+")]
 public sealed partial class FetchRequest
 {
     [Field("12+", Nullable = "12+", Tag = 0, Ignorable = true)]
@@ -102,10 +102,10 @@ public sealed partial class FetchRequest
 }
 
 /// <summary>
-/// Fetch (key 1), response, versions 4-16. Records per partition, with the high watermark and the aborted transactions
+/// Fetch (key 1), response, versions 0-16. Records per partition, with the high watermark and the aborted transactions
 /// a consumer must skip.
 /// </summary>
-[KafkaMessage(ApiKey.Fetch, MessageKind.Response, "4-16", Flexible = "12+")]
+[KafkaMessage(ApiKey.Fetch, MessageKind.Response, "0-16", Flexible = "12+")]
 public sealed partial class FetchResponse
 {
     [Field("1+")]

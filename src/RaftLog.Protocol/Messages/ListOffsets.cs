@@ -1,10 +1,10 @@
 namespace RaftLog.Protocol.Messages;
 
 /// <summary>
-/// ListOffsets (key 2), request, versions 1-11. Looks up offsets by timestamp, or by the special timestamps -1
+/// ListOffsets (key 2), request, versions 0-11. Looks up offsets by timestamp, or by the special timestamps -1
 /// (latest), -2 (earliest), -3 (max timestamp), -4 (earliest local), -5 (latest tiered), -6 (earliest not yet tiered).
 /// </summary>
-[KafkaMessage(ApiKey.ListOffsets, MessageKind.Request, "1-11", Flexible = "6+")]
+[KafkaMessage(ApiKey.ListOffsets, MessageKind.Request, "0-11", Flexible = "6+")]
 public sealed partial class ListOffsetsRequest
 {
     public partial int ReplicaId { get; set; }
@@ -33,11 +33,14 @@ public sealed partial class ListOffsetsRequest
 
         /// <summary>Milliseconds, or one of the negative special values.</summary>
         public partial long Timestamp { get; set; }
+
+        [Field("0", Default = 1)]
+        public partial int MaxNumOffsets { get; set; }
     }
 }
 
-/// <summary>ListOffsets (key 2), response, versions 1-11. The offset found for each partition.</summary>
-[KafkaMessage(ApiKey.ListOffsets, MessageKind.Response, "1-11", Flexible = "6+")]
+/// <summary>ListOffsets (key 2), response, versions 0-11. The offset found for each partition.</summary>
+[KafkaMessage(ApiKey.ListOffsets, MessageKind.Response, "0-11", Flexible = "6+")]
 public sealed partial class ListOffsetsResponse
 {
     [Field("2+")]
@@ -57,6 +60,9 @@ public sealed partial class ListOffsetsResponse
         public partial int PartitionIndex { get; set; }
 
         public partial ErrorCode ErrorCode { get; set; }
+
+        [Field("0")]
+        public partial List<long> OldStyleOffsets { get; set; }
 
         [Field("1+", Default = -1)]
         public partial long Timestamp { get; set; }

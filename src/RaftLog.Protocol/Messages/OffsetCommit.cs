@@ -1,7 +1,7 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>OffsetCommit (key 8), request, versions 2-10. Stores consumed offsets of a group.</summary>
-[KafkaMessage(ApiKey.OffsetCommit, MessageKind.Request, "2-10", Flexible = "8+")]
+/// <summary>OffsetCommit (key 8), request, versions 1-10. Stores consumed offsets of a group.</summary>
+[KafkaMessage(ApiKey.OffsetCommit, MessageKind.Request, "1-10", Flexible = "8+")]
 public sealed partial class OffsetCommitRequest
 {
     public partial string GroupId { get; set; }
@@ -40,13 +40,16 @@ public sealed partial class OffsetCommitRequest
         [Field("6+", Default = -1, Ignorable = true)]
         public partial int CommittedLeaderEpoch { get; set; }
 
+        [Field("1", Default = -1)]
+        public partial long CommitTimestamp { get; set; }
+
         [Field("0+", Nullable = "0+")]
         public partial string? CommittedMetadata { get; set; }
     }
 }
 
-/// <summary>OffsetCommit (key 8), response, versions 2-10. The outcome per partition.</summary>
-[KafkaMessage(ApiKey.OffsetCommit, MessageKind.Response, "2-10", Flexible = "8+")]
+/// <summary>OffsetCommit (key 8), response, versions 1-10. The outcome per partition.</summary>
+[KafkaMessage(ApiKey.OffsetCommit, MessageKind.Response, "1-10", Flexible = "8+")]
 public sealed partial class OffsetCommitResponse
 {
     [Field("3+")]

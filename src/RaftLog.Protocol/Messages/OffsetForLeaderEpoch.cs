@@ -1,10 +1,10 @@
 namespace RaftLog.Protocol.Messages;
 
 /// <summary>
-/// OffsetForLeaderEpoch (key 23), request, versions 2-4. Looks up a leader epoch's end offset, so that a consumer can
+/// OffsetForLeaderEpoch (key 23), request, versions 0-4. Looks up a leader epoch's end offset, so that a consumer can
 /// detect truncation (KIP-320).
 /// </summary>
-[KafkaMessage(ApiKey.OffsetForLeaderEpoch, MessageKind.Request, "2-4", Flexible = "4+")]
+[KafkaMessage(ApiKey.OffsetForLeaderEpoch, MessageKind.Request, "0-4", Flexible = "4+")]
 public sealed partial class OffsetForLeaderEpochRequest
 {
     [Field("3+", Default = -2, Ignorable = true)]
@@ -31,10 +31,10 @@ public sealed partial class OffsetForLeaderEpochRequest
 }
 
 /// <summary>
-/// OffsetForLeaderEpoch (key 23), response, versions 2-4. The end offset of the largest epoch that is at most the
+/// OffsetForLeaderEpoch (key 23), response, versions 0-4. The end offset of the largest epoch that is at most the
 /// requested epoch.
 /// </summary>
-[KafkaMessage(ApiKey.OffsetForLeaderEpoch, MessageKind.Response, "2-4", Flexible = "4+")]
+[KafkaMessage(ApiKey.OffsetForLeaderEpoch, MessageKind.Response, "0-4", Flexible = "4+")]
 public sealed partial class OffsetForLeaderEpochResponse
 {
     [Field("2+")]

@@ -1,11 +1,11 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>Produce (key 0), request, versions 3-13. Appends record batches to partitions.</summary>
+/// <summary>Produce (key 0), request, versions 0-13. Appends record batches to partitions.</summary>
 /// <remarks>
 /// v7 allows zstd; v8 reports per-record errors; v9 is flexible; v10 adds leader hints; v12 adds the partition to the
 /// transaction implicitly (KIP-890); v13 uses topic ids (KIP-516). With acks=0 there is no response.
 /// </remarks>
-[KafkaMessage(ApiKey.Produce, MessageKind.Request, "3-13", Flexible = "9+")]
+[KafkaMessage(ApiKey.Produce, MessageKind.Request, "0-13", Flexible = "9+")]
 public sealed partial class ProduceRequest
 {
     [Field("3+", Nullable = "3+")]
@@ -33,14 +33,14 @@ public sealed partial class ProduceRequest
     {
         public partial int Index { get; set; }
 
-        /// <summary>One record batch; a slice of the request frame, which must outlive it.</summary>
+        /// <summary>One record batch, or a message set before v3. A slice of the request frame.</summary>
         [Field("0+", Nullable = "0+")]
         public partial WireRecords Records { get; set; }
     }
 }
 
-/// <summary>Produce (key 0), response, versions 3-13. The base offset or error of each batch.</summary>
-[KafkaMessage(ApiKey.Produce, MessageKind.Response, "3-13", Flexible = "9+")]
+/// <summary>Produce (key 0), response, versions 0-13. The base offset or error of each batch.</summary>
+[KafkaMessage(ApiKey.Produce, MessageKind.Response, "0-13", Flexible = "9+")]
 public sealed partial class ProduceResponse
 {
     public partial List<TopicProduceResponse> Responses { get; set; }

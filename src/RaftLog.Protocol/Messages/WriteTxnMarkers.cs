@@ -1,10 +1,10 @@
 namespace RaftLog.Protocol.Messages;
 
 /// <summary>
-/// WriteTxnMarkers (key 27), request, versions 1-2. Writes commit or abort markers to partitions; administrators use it
+/// WriteTxnMarkers (key 27), request, versions 0-2. Writes commit or abort markers to partitions; administrators use it
 /// to abort a hanging transaction.
 /// </summary>
-[KafkaMessage(ApiKey.WriteTxnMarkers, MessageKind.Request, "1-2", Flexible = "1+")]
+[KafkaMessage(ApiKey.WriteTxnMarkers, MessageKind.Request, "0-2", Flexible = "1+")]
 public sealed partial class WriteTxnMarkersRequest
 {
     public partial List<WritableTxnMarker> Markers { get; set; }
@@ -33,8 +33,8 @@ public sealed partial class WriteTxnMarkersRequest
     }
 }
 
-/// <summary>WriteTxnMarkers (key 27), response, versions 1-2. The outcome per marker and partition.</summary>
-[KafkaMessage(ApiKey.WriteTxnMarkers, MessageKind.Response, "1-2", Flexible = "1+")]
+/// <summary>WriteTxnMarkers (key 27), response, versions 0-2. The outcome per marker and partition.</summary>
+[KafkaMessage(ApiKey.WriteTxnMarkers, MessageKind.Response, "0-2", Flexible = "1+")]
 public sealed partial class WriteTxnMarkersResponse
 {
     public partial List<WritableTxnMarkerResult> Markers { get; set; }

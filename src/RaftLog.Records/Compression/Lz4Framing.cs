@@ -18,7 +18,7 @@ namespace RaftLog.Records.Compression;
 ///   block size: 0 | 4 to 7 for 64 KiB to 4 MiB | 0000          a block's highest bit: uncompressed
 /// </code>
 /// </remarks>
-internal static class Lz4Framing
+public static class Lz4Framing
 {
     private const uint Magic = 0x184D2204;
     private const int FlagsAt = 4;
@@ -63,6 +63,22 @@ internal static class Lz4Framing
         return false;
     }
 
+    /// <summary>
+    /// Returns a copy with the correct header checksum. Clients of message format v0 compute a wrong one (KIP-57).
+    /// </summary>
+    public static byte[] WithHeaderChecksum(ReadOnlySpan<byte> source)
+    {
+        var frame = source.ToArray();
+        if (frame.Length > FlagsAt && ChecksumAt(frame[FlagsAt]) is var checksumAt && frame.Length > checksumAt)
+            frame[checksumAt] = HeaderChecksum(frame, checksumAt);
+        return frame;
+    }
+
+    private static int ChecksumAt(byte flags) => BlockSizeAt + 1 + ((flags & HasContentSize) != 0 ? sizeof(ulong) : 0);
+
+    private static byte HeaderChecksum(ReadOnlySpan<byte> source, int checksumAt) =>
+        (byte)(XXH32.DigestOf(source[FlagsAt..checksumAt]) >> 8);
+
     private static bool TryReadHeader(ReadOnlySpan<byte> source, out int headerBytes, out int blockBytesMax)
     {
         (headerBytes, blockBytesMax) = (0, 0);
@@ -75,9 +91,8 @@ internal static class Lz4Framing
         if (sizeCode is < 4 or > 7 || (source[BlockSizeAt] & 0x0F) != 0)
             return false;
         blockBytesMax = 1 << (8 + (2 * sizeCode));
-        var checksumAt = BlockSizeAt + 1 + ((flags & HasContentSize) != 0 ? sizeof(ulong) : 0);
+        var checksumAt = ChecksumAt(flags);
         headerBytes = checksumAt + 1;
-        return source.Length > checksumAt
-            && source[checksumAt] == (byte)(XXH32.DigestOf(source[FlagsAt..checksumAt]) >> 8);
+        return source.Length > checksumAt && source[checksumAt] == HeaderChecksum(source, checksumAt);
     }
 }

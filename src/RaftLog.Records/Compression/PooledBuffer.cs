@@ -3,7 +3,7 @@ using System.Buffers;
 namespace RaftLog.Records.Compression;
 
 /// <summary>A growing buffer from the shared array pool, for bytes that live as long as one call.</summary>
-internal sealed class PooledBuffer(int capacity) : IBufferWriter<byte>, IDisposable
+public sealed class PooledBuffer(int capacity) : IBufferWriter<byte>, IDisposable
 {
     private byte[] _array = ArrayPool<byte>.Shared.Rent(Math.Max(capacity, 256));
     private int _length;
@@ -11,6 +11,7 @@ internal sealed class PooledBuffer(int capacity) : IBufferWriter<byte>, IDisposa
     /// <summary>The bytes written so far, which may be modified in place.</summary>
     public Span<byte> Written => _array.AsSpan(0, _length);
 
+    /// <inheritdoc/>
     public void Advance(int count)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(count);
@@ -18,18 +19,21 @@ internal sealed class PooledBuffer(int capacity) : IBufferWriter<byte>, IDisposa
         _length += count;
     }
 
+    /// <inheritdoc/>
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
         Reserve(Math.Max(sizeHint, 1));
         return _array.AsMemory(_length);
     }
 
+    /// <inheritdoc/>
     public Span<byte> GetSpan(int sizeHint = 0)
     {
         Reserve(Math.Max(sizeHint, 1));
         return _array.AsSpan(_length);
     }
 
+    /// <inheritdoc/>
     public void Dispose()
     {
         var array = _array;

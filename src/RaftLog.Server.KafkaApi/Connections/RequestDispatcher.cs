@@ -33,7 +33,10 @@ internal static class RequestDispatcher
             && services.Apis.TryGet(header.RequestApiKey, out var api)
         )
         {
-            if (status == DecodeStatus.Done)
+            var handler = status == DecodeStatus.Done ? api.HandlerOf(header.RequestApiVersion) : null;
+            if (handler is null)
+                status = DecodeStatus.UnsupportedVersion;
+            else
                 connection.Client.RecordClientId(header.ClientId);
             var missedAuthenticationError =
                 connection.Client.Sasl is { IsFailureUnacknowledged: true }
@@ -61,8 +64,8 @@ internal static class RequestDispatcher
             };
             if (missedAuthenticationError)
                 return RepeatAuthenticationError(responses, context, frame.Memory, header, bodyOffset);
-            if (status == DecodeStatus.Done)
-                return Dispatch(services, responses, api, context, frame.Memory, header, bodyOffset);
+            if (handler is not null)
+                return Dispatch(services, responses, handler, context, frame.Memory, header, bodyOffset);
             if (header.RequestApiKey == ApiKey.ApiVersions)
             {
                 // KIP-511: respond in v0 without parsing the request body.
@@ -103,7 +106,7 @@ internal static class RequestDispatcher
         Handle(
             services,
             responses,
-            api,
+            api.Handler,
             context,
             new SaslAuthenticateRequest { AuthBytes = frame.Memory },
             frame.Memory.Length
@@ -178,7 +181,7 @@ internal static class RequestDispatcher
     private static ProtocolViolation? Dispatch(
         ConnectionServices services,
         ResponseQueue responses,
-        ServedApi api,
+        IRequestHandler handler,
         RequestContext context,
         ReadOnlyMemory<byte> frame,
         RequestHeader header,
@@ -210,14 +213,14 @@ internal static class RequestDispatcher
         }
 
         // request is not null: it was decoded successfully.
-        Handle(services, responses, api, context, request!, frame.Length);
+        Handle(services, responses, handler, context, request!, frame.Length);
         return null;
     }
 
     private static void Handle(
         ConnectionServices services,
         ResponseQueue responses,
-        ServedApi api,
+        IRequestHandler handler,
         RequestContext context,
         IWireMessage request,
         int requestBytes
@@ -234,9 +237,9 @@ internal static class RequestDispatcher
             if (services.Faults?.CutOff(context.Api, context.ClientId) is not null)
                 context.CloseConnection();
             else if (context.Fault is { Error: not ErrorCode.None and var error })
-                HandlerFailure.Respond(api.Handler, context, request, error);
+                HandlerFailure.Respond(handler, context, request, error);
             else
-                api.Handler.Handle(context, request);
+                handler.Handle(context, request);
             context.MarkHandled();
             if (services.Quotas.AreSet)
                 services.Quotas.RecordRequestTime(context, context.Age);
@@ -246,7 +249,7 @@ internal static class RequestDispatcher
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            HandlerFailure.Report(services.Logger, api.Handler, context, request, e);
+            HandlerFailure.Report(services.Logger, handler, context, request, e);
         }
     }
 }

@@ -97,6 +97,18 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
 
     internal RemoteReads RemoteReads => _remoteReads ??= new RemoteReads(() => Signal(Changed));
 
+    /// <summary>
+    /// Returns the record bytes that a response may hold. Under memory pressure, a small response still lets the
+    /// consumer make progress.
+    /// </summary>
+    internal static int BytesAvailable(RequestContext context, MemoryPressure pressure) =>
+        pressure switch
+        {
+            MemoryPressure.Exhausted => ExhaustedBytesMax,
+            MemoryPressure.High => LowMemoryBytesMax,
+            _ => context.ResponseBytesAvailable,
+        };
+
     /// <summary>Runs the first pass, on the socket thread.</summary>
     internal void Start()
     {
@@ -204,12 +216,11 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     /// <returns>False if the work was handed to another thread.</returns>
     private bool ReadPartitions(bool mayBlock)
     {
-        // Under memory pressure, a small response still lets the consumer make progress.
         var pressure = _context.MemoryPressure;
+        var bytesMax = Math.Min(_bytesMax, BytesAvailable(_context, pressure));
         if (pressure == MemoryPressure.Exhausted)
-            return ReadFromMemory(Math.Min(_bytesMax, ExhaustedBytesMax), hasHardByteLimit: true);
+            return ReadFromMemory(bytesMax, hasHardByteLimit: true);
         var isMemoryShort = pressure == MemoryPressure.High;
-        var bytesMax = Math.Min(_bytesMax, isMemoryShort ? LowMemoryBytesMax : _context.ResponseBytesAvailable);
         var reader = new FetchReader(bytesMax, _onlyStable, mayBlock)
         {
             HasHardByteLimit = _isThrottled,

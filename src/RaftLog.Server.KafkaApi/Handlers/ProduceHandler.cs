@@ -16,9 +16,7 @@ using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.KafkaApi.Handlers;
 
-/// <summary>
-/// Produce (key 0), versions 3-13. Versions 0-2 are advertised (KAFKA-18659), but using them closes the connection.
-/// </summary>
+/// <summary>Produce (key 0), versions 3-13.</summary>
 /// <remarks>
 /// Each batch is validated, detached from the frame and posted to its partition before the next request starts, so one
 /// connection's batches are appended in arrival order. v7 adds zstd; v8 adds record errors; v9 is flexible; v10 adds

@@ -4,6 +4,7 @@ using RaftLog.Server.KafkaApi.Handlers.Admin;
 using RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 using RaftLog.Server.KafkaApi.Handlers.ShareGroups;
 using RaftLog.Server.KafkaApi.Handlers.Transactions;
+using RaftLog.Server.KafkaApi.Legacy;
 using RaftLog.Server.KafkaApi.Produce;
 using RaftLog.Server.KafkaApi.Requests;
 using static RaftLog.Protocol.AclOperation;
@@ -39,7 +40,8 @@ internal static class ServedApis
             logger
         );
         ApiTable? table = null;
-        table = new ApiTable([
+        ServedApi[] rows =
+        [
             Concurrent(
                 ApiKey.Metadata,
                 new MetadataHandler(authorizer, cluster, leadership, services.Quotas, services.Audit, time, logger),
@@ -63,9 +65,28 @@ internal static class ServedApis
             .. GroupApis.Rows(services),
             .. ShareApis.Rows(services, fetch),
             .. TransactionApis.Rows(services),
-        ]);
-        return table;
+        ];
+        return table = new ApiTable(services.ServesLegacyVersions ? rows.Select(LegacyOf(services).AddTo) : rows);
     }
+
+    private static LegacyApis LegacyOf(HandlerServices services) =>
+        new(
+            new LegacyProduce(services.Authorizer, OffloadOf(services), services.DecompressedBytesMax),
+            new LegacyFetch(
+                services.Cluster,
+                services.Blocking,
+                services.Quotas,
+                services.Fetch,
+                services.Time,
+                services.Logger
+            ),
+            services.Metrics,
+            services.Time,
+            services.Logger
+        );
+
+    private static RecompressionOffload OffloadOf(HandlerServices services) =>
+        new(services.Cluster, services.Blocking, services.Quotas, services.Time, services.Logger);
 
     /// <summary>The APIs that a partition's replica serves.</summary>
     private static ServedApi[] PartitionApis(HandlerServices services, FetchDependencies fetch)
@@ -92,7 +113,7 @@ internal static class ServedApis
                     services.Transactions,
                     services.Payloads,
                     services.Calendar,
-                    new(cluster, services.Blocking, services.Quotas, services.Time, services.Logger),
+                    OffloadOf(services),
                     produce
                 ),
                 OnTopic(Write),

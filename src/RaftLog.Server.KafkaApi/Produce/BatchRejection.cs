@@ -83,7 +83,7 @@ internal sealed record BatchRejection(ErrorCode Error, string Message)
         return new BatchRejection(error, message) { RecordErrors = errors };
     }
 
-    private static ErrorCode ErrorOf(BatchValidationResult result) =>
+    internal static ErrorCode ErrorOf(BatchValidationResult result) =>
         result switch
         {
             BatchValidationResult.Truncated

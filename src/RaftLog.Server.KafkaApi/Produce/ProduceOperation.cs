@@ -21,17 +21,13 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     /// </summary>
     private static readonly TimeSpan AppendTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>A request may decompress this much, plus <see cref="CompressionRatioMax"/> times its size.</summary>
-    private const long DecompressedBytesMin = 128 << 20;
-    private const long CompressionRatioMax = 32;
-
     private readonly Lock _lock = new();
     private readonly RequestContext _context;
     private readonly AckLevel _acks;
     private readonly ProduceResponseBuilder _builder;
     private readonly ProduceDependencies _dependencies;
     private readonly Batch[] _batches;
-    private long _decompressionLeft = DecompressedBytesMin;
+    private DecompressionBudget _decompression;
     private int _remaining;
     private bool _isFinished;
 
@@ -49,6 +45,7 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
         _acks = acks;
         _builder = builder;
         _dependencies = dependencies;
+        _decompression = new(dependencies.DecompressedBytesMax);
         _batches = new Batch[builder.Slots];
 
         // The extra count prevents a response while the handler is still posting batches.
@@ -56,11 +53,10 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     }
 
     /// <summary>The maximum decompressed size of the next batch. Handler thread only.</summary>
-    internal int DecompressedBytesMax => (int)Math.Clamp(_decompressionLeft, 0, _dependencies.DecompressedBytesMax);
+    internal int DecompressedBytesMax => _decompression.BytesMax;
 
     /// <summary>Counts a batch, valid or not, against the request's limit on decompression.</summary>
-    internal void Validated(int bytes, int decompressedBytes) =>
-        _decompressionLeft += (CompressionRatioMax * bytes) - decompressedBytes;
+    internal void Validated(int bytes, int decompressedBytes) => _decompression.Charge(bytes, decompressedBytes);
 
     /// <summary>
     /// Records a batch's size before the batch is queued for its partition, for the metrics reported after the append.

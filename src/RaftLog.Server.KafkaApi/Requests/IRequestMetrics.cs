@@ -20,6 +20,9 @@ internal interface IRequestMetrics
     /// <summary>A connection that had reported its client library closed.</summary>
     void SoftwareDisconnected(string name, string version);
 
+    /// <summary>A request used a version that Kafka 4 has removed.</summary>
+    void LegacyRequestReceived(ClientName client);
+
     /// <summary>A response was written, or an acks=0 produce completed.</summary>
     /// <param name="error">The first error in the response.</param>
     /// <param name="times">The latency breakdown.</param>

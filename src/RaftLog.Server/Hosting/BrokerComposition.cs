@@ -240,6 +240,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Calendar = node.Calendar,
             Random = node.Random,
             Logger = loggers.CreateLogger("RaftLog.Server.Handlers"),
+            ServesLegacyVersions = node.Options.Network.LegacyProtocol,
             Fetch = node.Limits.Memory.Apply(
                 new FetchOptions { ResponseBytesMax = node.Options.Network.FetchBytesMax }
             ),

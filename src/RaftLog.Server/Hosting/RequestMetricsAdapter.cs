@@ -35,6 +35,8 @@ internal sealed class RequestMetricsAdapter(BrokerMetrics metrics) : IRequestMet
 
     public void SoftwareDisconnected(string name, string version) => metrics.Connections.SoftwareGone(name, version);
 
+    public void LegacyRequestReceived(ClientName client) => metrics.LegacyClients.Count(client.Id, client.Host);
+
     public void RequestCompleted(ApiKey api, ErrorCode error, in RequestTimes times)
     {
         metrics.Requests.Completed((short)api, (short)error, times.Total.TotalSeconds);

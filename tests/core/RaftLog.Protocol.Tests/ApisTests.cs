@@ -8,10 +8,10 @@ public sealed class ApisTests
     // enables a feature only if the ranges it knows overlap. Changing this list changes our compatibility guarantee.
     private const string Offer = """
         0 Produce 0-13 flexible 9
-        1 Fetch 4-16 flexible 12
-        2 ListOffsets 1-11 flexible 6
+        1 Fetch 0-16 flexible 12
+        2 ListOffsets 0-11 flexible 6
         3 Metadata 0-13 flexible 9
-        8 OffsetCommit 2-10 flexible 8
+        8 OffsetCommit 1-10 flexible 8
         9 OffsetFetch 1-10 flexible 6
         10 FindCoordinator 0-6 flexible 3
         11 JoinGroup 0-9 flexible 6
@@ -22,23 +22,23 @@ public sealed class ApisTests
         16 ListGroups 0-5 flexible 3
         17 SaslHandshake 0-1
         18 ApiVersions 0-4 flexible 3
-        19 CreateTopics 2-7 flexible 5
-        20 DeleteTopics 1-6 flexible 4
+        19 CreateTopics 0-7 flexible 5
+        20 DeleteTopics 0-6 flexible 4
         21 DeleteRecords 0-2 flexible 2
         22 InitProducerId 0-5 flexible 2
-        23 OffsetForLeaderEpoch 2-4 flexible 4
+        23 OffsetForLeaderEpoch 0-4 flexible 4
         24 AddPartitionsToTxn 0-5 flexible 3
         25 AddOffsetsToTxn 0-4 flexible 3
         26 EndTxn 0-5 flexible 3
-        27 WriteTxnMarkers 1-2 flexible 1
+        27 WriteTxnMarkers 0-2 flexible 1
         28 TxnOffsetCommit 0-5 flexible 3
-        29 DescribeAcls 1-3 flexible 2
-        30 CreateAcls 1-3 flexible 2
-        31 DeleteAcls 1-3 flexible 2
-        32 DescribeConfigs 1-4 flexible 4
+        29 DescribeAcls 0-3 flexible 2
+        30 CreateAcls 0-3 flexible 2
+        31 DeleteAcls 0-3 flexible 2
+        32 DescribeConfigs 0-4 flexible 4
         33 AlterConfigs 0-2 flexible 2
-        34 AlterReplicaLogDirs 1-2 flexible 2
-        35 DescribeLogDirs 1-4 flexible 2
+        34 AlterReplicaLogDirs 0-2 flexible 2
+        35 DescribeLogDirs 0-5 flexible 2
         36 SaslAuthenticate 0-2 flexible 2
         37 CreatePartitions 0-3 flexible 2
         42 DeleteGroups 0-2 flexible 2
@@ -79,21 +79,13 @@ public sealed class ApisTests
         var table = new StringBuilder();
         foreach (var codec in MessageTable.All)
         {
-            table.Append($"{(int)codec.Api} {codec.Name} {Apis.AdvertisedVersions(codec.Api)}");
+            table.Append($"{(int)codec.Api} {codec.Name} {codec.Versions}");
             if (codec.FirstFlexibleVersion != short.MaxValue)
                 table.Append($" flexible {codec.FirstFlexibleVersion}");
             table.Append('\n');
         }
 
         Assert.Equal(Offer.ReplaceLineEndings("\n").TrimEnd(), table.ToString().TrimEnd());
-    }
-
-    [Fact]
-    public void Produce_zero_to_two_are_advertised_and_not_supported()
-    {
-        Assert.Equal(0, Apis.AdvertisedVersions(ApiKey.Produce).Lowest);
-        Assert.False(Apis.IsSupported(ApiKey.Produce, 2));
-        Assert.True(Apis.IsSupported(ApiKey.Produce, 3));
     }
 
     [Fact]

@@ -8,7 +8,8 @@ namespace RaftLog.Protocol.Tests;
 /// Compares every declared message, field by field, with Kafka's own schemas: names, order, types, versions,
 /// nullability, tags, defaults and flexible versions, within the versions we declare. The schemas are not part of this
 /// repository; the environment variable RAFTLOG_KAFKA_SCHEMAS names the directory that holds them (Kafka's
-/// <c>clients/src/main/resources/common/message</c> and the coordinators').
+/// <c>clients/src/main/resources/common/message</c> and the coordinators'). Legacy versions are compared with the
+/// schemas in <c>messages-3.9</c> beside that directory.
 /// </summary>
 public sealed class SchemaTests
 {
@@ -27,7 +28,22 @@ public sealed class SchemaTests
             string.IsNullOrEmpty(directory),
             $"{Variable} does not name a directory of Kafka message schemas."
         );
-        var path = Directory.EnumerateFiles(directory!, $"{wire.Type.Name}.json", SearchOption.AllDirectories).Single();
+        var file = $"{wire.Type.Name}.json";
+        var api = MessageTable.All.FirstOrDefault(each =>
+            each.RequestType == wire.Type || each.ResponseType == wire.Type
+        );
+        var current = api is null ? wire.Versions : Apis.CurrentVersions(api.Api);
+        Compare(wire, current, Directory.EnumerateFiles(directory!, file, SearchOption.AllDirectories).Single());
+        if (
+            current != wire.Versions
+            && Path.Combine(directory!, "..", "messages-3.9", file) is var legacy
+            && File.Exists(legacy)
+        )
+            Compare(wire, wire.Versions with { Highest = current.Lowest }, legacy);
+    }
+
+    private static void Compare(WireCase wire, VersionRange versions, string path)
+    {
         using var document = JsonDocument.Parse(
             File.ReadAllText(path),
             new() { CommentHandling = JsonCommentHandling.Skip }
@@ -36,8 +52,8 @@ public sealed class SchemaTests
 
         var valid = Span(schema.GetProperty("validVersions").GetString()!);
         Assert.True(
-            wire.Versions.Lowest >= valid.Low && wire.Versions.Highest <= valid.High,
-            $"{wire.Versions} exceeds the schema's {valid}"
+            versions.Lowest >= valid.Low && versions.Highest <= valid.High,
+            $"{versions} exceeds the schema's {valid}"
         );
         var flexible = schema.GetProperty("flexibleVersions").GetString()!;
         var firstFlexible = flexible == "none" ? short.MaxValue : Span(flexible).Low;
@@ -55,7 +71,10 @@ public sealed class SchemaTests
         }
 
         var isResponse = wire.Type.Name.EndsWith("Response", StringComparison.Ordinal);
-        var comparison = new Comparison((wire.Versions.Lowest, wire.Versions.Highest), rows, isResponse);
+        var comparison = new Comparison((versions.Lowest, versions.Highest), rows, isResponse)
+        {
+            HasLatestVersion = versions.Highest == wire.Versions.Highest,
+        };
         comparison.Compare(
             wire.Type,
             schema.TryGetProperty("fields", out var fields) ? fields : default,
@@ -95,11 +114,15 @@ public sealed class SchemaTests
         bool isResponse
     )
     {
+        /// <summary>Only then does the schema decide the attributes that hold for all versions.</summary>
+        public required bool HasLatestVersion { get; init; }
+
         public void Compare(Type type, JsonElement schemaFields, string path)
         {
             var declared = DeclaredField
                 .Of(type)
                 .Where(field => field.Attribute.Tag < FieldAttribute.FirstExtensionTag)
+                .Where(field => Intersect(Span(field.Attribute.Versions), offered) is var (low, high) && low <= high)
                 .ToList();
             var expected =
                 schemaFields.ValueKind == JsonValueKind.Undefined
@@ -120,14 +143,14 @@ public sealed class SchemaTests
             Same(carried, Intersect(Span(field.Attribute.Versions), offered), path, "versions");
             var nullable = Intersect(Span(Text(schema, "nullableVersions") ?? "none"), carried);
             Same(nullable, Intersect(Span(field.Attribute.Nullable ?? "none"), carried), path, "nullable versions");
-            if (field.Type != typeof(WireRecords))
+            if (HasLatestVersion && field.Type != typeof(WireRecords))
                 Same(nullable.Low <= nullable.High, field.AdmitsNull, path, "the C# type's nullability");
             Same(schema.TryGetProperty("tag", out var tag) ? tag.GetInt32() : -1, field.Attribute.Tag, path, "tag");
             if (field.IsTagged)
                 Same(carried, Intersect(Span(Text(schema, "taggedVersions")!), offered), path, "tagged versions");
             Same(Text(schema, "flexibleVersions") == "none", field.Attribute.NeverFlexible, path, "flexible versions");
             var isIgnorable = schema.TryGetProperty("ignorable", out var ignorable) && ignorable.GetBoolean();
-            if (!isResponse)
+            if (HasLatestVersion && !isResponse)
                 Same(isIgnorable, field.Attribute.Ignorable, path, "ignorable");
 
             var wireType = Text(schema, "type")!;

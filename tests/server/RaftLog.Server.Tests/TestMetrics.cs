@@ -20,6 +20,8 @@ internal sealed class TestMetrics : IRequestMetrics
 
     internal ConcurrentQueue<(string Quota, TimeSpan Pause)> Pauses { get; } = new();
 
+    internal ConcurrentQueue<ClientName> LegacyClients { get; } = new();
+
     internal int Opened { get; private set; }
 
     internal int SoftwareLeft { get; private set; }
@@ -50,6 +52,8 @@ internal sealed class TestMetrics : IRequestMetrics
     public void SoftwareConnected(string name, string version) => Note(() => Software.Enqueue((name, version)));
 
     public void SoftwareDisconnected(string name, string version) => Note(() => SoftwareLeft++);
+
+    public void LegacyRequestReceived(ClientName client) => Note(() => LegacyClients.Enqueue(client));
 
     public void RequestCompleted(ApiKey api, ErrorCode error, in RequestTimes times) =>
         Note(() => Answered.Enqueue((api, error)));

@@ -7,10 +7,10 @@ using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 
-/// <summary>DescribeLogDirs (key 35), versions 1-4.</summary>
+/// <summary>DescribeLogDirs (key 35), versions 1-5.</summary>
 /// <remarks>
-/// One directory per broker. v2 is flexible; v3 adds the top-level error; v4 adds total and usable bytes. Divergences
-/// from Kafka: none.
+/// One directory per broker. v2 is flexible; v3 adds the top-level error; v4 adds total and usable bytes; v5 adds
+/// cordoning. Divergences from Kafka: the directory is never cordoned.
 /// </remarks>
 internal sealed class DescribeLogDirsHandler(IAuthorizer authorizer, ILogDirectories logDirectories)
     : SyncRequestHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>

@@ -67,12 +67,5 @@ internal static class ShareApis
         AclOperation onGroup,
         AclOperation onTopic,
         RequestOrder order = RequestOrder.Concurrent
-    ) =>
-        new(
-            key,
-            Apis.AdvertisedVersions(key),
-            order,
-            [new(onGroup, AclResource.Group), new(onTopic, AclResource.Topic)],
-            handler
-        );
+    ) => new(key, order, [new(onGroup, AclResource.Group), new(onTopic, AclResource.Topic)], handler);
 }

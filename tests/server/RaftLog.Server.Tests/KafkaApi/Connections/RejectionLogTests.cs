@@ -78,7 +78,7 @@ public sealed class RejectionLogTests : IDisposable
         await using var broker = await StartAsync();
         using (var old = await IntroducedAsync(broker))
         {
-            await old.SendFrameAsync([0, 0, 0, 2, 0, 0, 0, 9, 0xff, 0xff]);
+            await old.SendFrameAsync([0, 0, 0, 99, 0, 0, 0, 9, 0xff, 0xff]);
             await old.AssertClosedAsync();
         }
 
@@ -87,7 +87,7 @@ public sealed class RejectionLogTests : IDisposable
         await large.AssertClosedAsync();
 
         AssertSaid(
-            "(client.id 'billing-7', apache-kafka-java 3.9.0) on listener external: it sent version 2 of Produce, which is not supported (supported versions: 3 to"
+            "(client.id 'billing-7', apache-kafka-java 3.9.0) on listener external: it sent version 99 of Produce, which is not supported (supported versions: 0 to"
         );
         AssertSaid(
             "(client.id 'billing-7', apache-kafka-java 3.9.0) on listener external: it sent a request that is too large: 251658240 bytes, and at most 104857600 are accepted (network.requestBytesMax)"

@@ -37,7 +37,7 @@ public sealed class EveryAdminApiTests
                 "DescribeClientQuotas 0-1",
                 "DescribeCluster 0-2",
                 "DescribeConfigs 1-4",
-                "DescribeLogDirs 1-4",
+                "DescribeLogDirs 1-5",
                 "DescribeQuorum 0-2",
                 "DescribeTopicPartitions 0-0",
                 "DescribeUserScramCredentials 0-0",

@@ -1,0 +1,78 @@
+using System.Buffers;
+using RaftLog.Protocol;
+using RaftLog.Records;
+
+namespace RaftLog.Server.KafkaApi.Legacy;
+
+/// <summary>Converts the record batches of one fetch response to uncompressed messages.</summary>
+/// <remarks>
+/// As in Kafka, headers and transaction markers are dropped, aborted records are not, and zstd is an error.
+/// </remarks>
+/// <param name="magic">The message format.</param>
+/// <param name="bytesMax">The limit for the response.</param>
+/// <param name="mayExceedLimits">True to write the response's first message even if it does not fit.</param>
+internal sealed class DownConverter(byte magic, int bytesMax, bool mayExceedLimits)
+{
+    private long _decompressedBytes;
+
+    /// <summary>The size of the messages of all partitions.</summary>
+    internal long Bytes { get; private set; }
+
+    /// <summary>Also bounds the CPU time of a response with many partitions that each need part of a batch.</summary>
+    private bool IsFull => Bytes > 0 && (Bytes >= bytesMax || _decompressedBytes > RecordBatch.DecompressedBytesMax);
+
+    /// <summary>Appends the records from the partition's position on, as far as they fit.</summary>
+    /// <returns>The error of a batch that cannot be converted, unless messages precede it.</returns>
+    internal ErrorCode Convert(ReadOnlySpan<byte> batches, FetchedMessages partition)
+    {
+        while (!IsFull && RecordBatch.ReadFrame(batches, out var length) == OperationStatus.Done)
+        {
+            var header = new RecordBatchHeader(batches);
+            var error =
+                header.IsControl || header.RecordsCount == 0 ? ErrorCode.None : Append(batches[..length], partition);
+            if (error is not ErrorCode.None)
+                return partition.HasResult ? ErrorCode.None : error ?? ErrorCode.None;
+            partition.Position = Math.Max(partition.Position, header.LastOffset.Value + 1);
+            batches = batches[length..];
+        }
+
+        return ErrorCode.None;
+    }
+
+    /// <returns>Null if a record does not fit.</returns>
+    private ErrorCode? Append(ReadOnlySpan<byte> batch, FetchedMessages partition)
+    {
+        if (new RecordBatchHeader(batch).Codec == CompressionCodec.Zstd)
+            return ErrorCode.UnsupportedCompressionType;
+        using var reader = new RecordBatchReader(batch, RecordBatch.DecompressedBytesMax);
+        _decompressedBytes += reader.Block.Length;
+        var header = reader.Header;
+        var hasAppendTime = header.TimestampType == TimestampType.LogAppendTime;
+        var records = reader.Records;
+        while (records.MoveNext())
+        {
+            var record = records.Current;
+            var offset = header.BaseOffset.Value + record.OffsetDelta;
+            if (offset < partition.Position)
+                continue;
+            var message = new LegacyMessage
+            {
+                Magic = magic,
+                Attributes = hasAppendTime && magic > 0 ? BatchAttributes.LogAppendTime : default,
+                Timestamp = hasAppendTime ? header.MaxTimestamp : header.BaseTimestamp + record.TimestampDelta,
+                Key = record.Key,
+                Value = record.Value,
+            };
+            var room = Math.Min(bytesMax - Bytes, (long)partition.BytesMax - partition.Messages.WrittenCount);
+            if (message.Bytes > room && !(Bytes == 0 && mayExceedLimits))
+                return null;
+            message.WriteTo(partition.Messages, offset);
+            Bytes += message.Bytes;
+            partition.Position = offset + 1;
+        }
+
+        return reader.Fault == RecordFault.None && records.Fault == RecordFault.None
+            ? ErrorCode.None
+            : ErrorCode.CorruptMessage;
+    }
+}

@@ -1,0 +1,213 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.Configs;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Records.Compression;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Limits;
+using RaftLog.Server.KafkaApi.Fetch;
+using RaftLog.Server.KafkaApi.Quotas;
+using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.Security;
+
+namespace RaftLog.Server.KafkaApi.Legacy;
+
+/// <summary>Fetch v0 to v3. Reads as <c>read_uncommitted</c>, and converts the batches on an I/O worker.</summary>
+/// <remarks>
+/// A legacy consumer advances only by receiving a message. If a partition's batches yield none, as transaction markers
+/// do, the fetch therefore continues behind them. Otherwise the consumer could fetch the same marker forever.
+/// </remarks>
+internal sealed partial class LegacyFetch(
+    IClusterMetadata cluster,
+    IBlockingThreads blocking,
+    ClientQuotas quotas,
+    FetchOptions options,
+    TimeProvider time,
+    ILogger logger
+)
+{
+    private const short TimestampsFromVersion = 2;
+    private const short ClientRotatesFromVersion = 3;
+
+    internal async Task<IWireMessage?> RunAsync(LegacyRequest legacy, FetchRequest request)
+    {
+        var context = legacy.Context;
+        var partitions = PartitionsOf(request);
+        var pressure = context.MemoryPressure;
+        var bytesMax = Math.Min(
+            Math.Clamp(request.MaxBytes, 0, options.ResponseBytesMax),
+            FetchOperation.BytesAvailable(context, pressure)
+        );
+        var converter = new DownConverter(
+            magic: context.Version >= TimestampsFromVersion ? (byte)1 : (byte)0,
+            bytesMax,
+            mayExceedLimits: pressure != MemoryPressure.Exhausted
+        );
+        var (pending, waitMs) = (InReadOrder(context, partitions), request.MaxWaitMs);
+        while (pending.Count > 0)
+        {
+            using var attempt = await legacy.AttemptAsync(RequestFor(pending, request, bytesMax, waitMs));
+            if (attempt.Response is not FetchResponse fetched)
+                return null;
+            var passed = await blocking.TryRunAsync(() => Convert(context, fetched, pending, converter)) ?? [];
+            if (passed.Count == 0 || partitions.Exists(static each => each.HasResult))
+                (pending, waitMs) = (passed.FindAll(static each => each.Position < each.HighWatermark), 0);
+            else
+                waitMs = (int)Math.Max(0, request.MaxWaitMs - context.Age.TotalMilliseconds);
+        }
+
+        return ResponseOf(partitions);
+    }
+
+    private static List<FetchedMessages> PartitionsOf(FetchRequest request) =>
+        [
+            .. (
+                from topic in request.Topics
+                from each in topic.Partitions
+                select new FetchedMessages(new(topic.Topic, each.Partition), each.FetchOffset, each.PartitionMaxBytes)
+            ).DistinctBy(static each => each.Partition),
+        ];
+
+    /// <summary>
+    /// Before v3, a client lists its partitions in a fixed order. Each must be first at times, because the last may
+    /// not fit, and because only the first gets a batch that exceeds its limit.
+    /// </summary>
+    private static List<FetchedMessages> InReadOrder(RequestContext context, List<FetchedMessages> partitions)
+    {
+        if (context.Version >= ClientRotatesFromVersion || partitions.Count == 0)
+            return partitions;
+        var first = (int)(context.Client.LegacyFetches++ % partitions.Count);
+        return [.. partitions[first..], .. partitions[..first]];
+    }
+
+    private static FetchRequest RequestFor(
+        List<FetchedMessages> partitions,
+        FetchRequest received,
+        int bytesMax,
+        int waitMs
+    )
+    {
+        var request = new FetchRequest
+        {
+            ReplicaId = received.ReplicaId,
+            MaxWaitMs = waitMs,
+            MinBytes = received.MinBytes,
+            MaxBytes = bytesMax,
+        };
+        foreach (var each in partitions)
+        {
+            if (request.Topics is not [.., var last] || last.Topic != each.Partition.Topic)
+                request.Topics.Add(last = new() { Topic = each.Partition.Topic });
+            last.Partitions.Add(
+                new()
+                {
+                    Partition = each.Partition.Partition,
+                    FetchOffset = each.Position,
+                    PartitionMaxBytes = each.BytesMax,
+                }
+            );
+        }
+
+        return request;
+    }
+
+    private static FetchResponse ResponseOf(List<FetchedMessages> partitions) =>
+        new()
+        {
+            Responses =
+            [
+                .. from each in partitions
+                group new FetchResponse.PartitionData
+                {
+                    PartitionIndex = each.Partition.Partition,
+                    ErrorCode = each.Error,
+                    HighWatermark = each.HighWatermark,
+                    Records = each.Messages.WrittenMemory,
+                } by each.Partition.Topic into topic
+                select new FetchResponse.FetchableTopicResponse { Topic = topic.Key, Partitions = [.. topic] },
+            ],
+        };
+
+    [LoggerMessage(
+        5032,
+        LogLevel.Warning,
+        "Cannot convert {Partition} at offset {Offset} for the legacy consumer {Client}, which is stalled there: {Reason}."
+    )]
+    private static partial void NotConvertible(
+        ILogger logger,
+        TopicPartition partition,
+        long offset,
+        ClientIdentity client,
+        string reason
+    );
+
+    /// <summary>Converts a response. Returns the partitions whose position has advanced without a message.</summary>
+    private List<FetchedMessages> Convert(
+        RequestContext context,
+        FetchResponse fetched,
+        List<FetchedMessages> pending,
+        DownConverter converter
+    )
+    {
+        var started = time.GetTimestamp();
+        var partitions = pending.ToDictionary(static each => each.Partition);
+        List<FetchedMessages> passed = [];
+        foreach (var topic in fetched.Responses)
+        {
+            foreach (var row in topic.Partitions)
+            {
+                var partition = partitions[new(topic.Topic, row.PartitionIndex)];
+                var position = partition.Position;
+                partition.HighWatermark = row.HighWatermark;
+                partition.Error =
+                    row.ErrorCode == ErrorCode.None
+                        ? Convert(context, row.Records, partition, converter)
+                        : row.ErrorCode;
+                context.Retain(partition.Messages.WrittenCount);
+                context.Hold(partition.Messages.Capacity);
+                if (!partition.HasResult && partition.Position > position)
+                    passed.Add(partition);
+            }
+        }
+
+        if (quotas.AreSet)
+            quotas.RecordRequestTime(context, time.GetElapsedTime(started));
+        return passed;
+    }
+
+    private ErrorCode Convert(
+        RequestContext context,
+        WireRecords records,
+        FetchedMessages partition,
+        DownConverter converter
+    )
+    {
+        if (records.Length == 0)
+            return ErrorCode.None;
+        using var batches = new PooledBuffer(records.Length);
+        records.WriteTo(batches);
+        var error = AllowsConversion(partition.Partition.Topic)
+            ? converter.Convert(batches.Written, partition)
+            : ErrorCode.UnsupportedVersion;
+        if (error == ErrorCode.None)
+            return error;
+        context.RecordError(error);
+        var reason = error switch
+        {
+            ErrorCode.UnsupportedVersion =>
+                "message.downconversion.enable is false. Set it to true, or upgrade the client",
+            ErrorCode.UnsupportedCompressionType => "the batch uses zstd. Upgrade the client",
+            _ => "the batch is corrupt",
+        };
+        NotConvertible(logger, partition.Partition, partition.Position, context.Client, reason);
+        return error;
+    }
+
+    private bool AllowsConversion(string name) =>
+        cluster.Image is var image
+        && (
+            !image.TryGetTopic(name, out var topic)
+            || cluster.Configs.TopicSettings(image, topic).Get(TopicConfigs.MessageDownconversionEnable)
+        );
+}

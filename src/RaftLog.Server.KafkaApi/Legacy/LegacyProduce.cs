@@ -1,0 +1,72 @@
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Records;
+using RaftLog.Server.KafkaApi.Produce;
+using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.Security.Authorization;
+
+namespace RaftLog.Server.KafkaApi.Legacy;
+
+/// <summary>
+/// Produce v0 to v2. Each message set is converted to a record batch on an I/O worker, and is then admitted like any
+/// other batch.
+/// </summary>
+internal sealed class LegacyProduce(IAuthorizer authorizer, RecompressionOffload offload, int decompressedBytesMax)
+{
+    internal void Start(LegacyRequest legacy, ProduceRequest request) =>
+        offload.Run(legacy.Handler, legacy.Context, request, (_, _) => legacy.RespondWith(RunAsync(legacy, request)));
+
+    private async Task<IWireMessage?> RunAsync(LegacyRequest legacy, ProduceRequest request)
+    {
+        var results = Convert(legacy.Context, request);
+        var response = (ProduceResponse?)await legacy.RunAsync(request);
+
+        // The handler has rejected an unconverted set for being empty, unless it had a more important reason.
+        var rows = response?.Responses.SelectMany(static topic => topic.PartitionResponses) ?? [];
+        foreach (var (row, result) in rows.Zip(results))
+        {
+            if (result != BatchValidationResult.Valid && row.ErrorCode == ErrorCode.InvalidRecord)
+                row.ErrorCode = BatchRejection.ErrorOf(result);
+        }
+
+        return response;
+    }
+
+    /// <summary>Replaces each message set with its batch, or with no bytes. Returns the results in order.</summary>
+    private List<BatchValidationResult> Convert(RequestContext context, ProduceRequest request)
+    {
+        List<BatchValidationResult> results = [];
+        var budget = new DecompressionBudget(decompressedBytesMax);
+        foreach (var topic in request.TopicData)
+        {
+            // An unauthorized client must not cause any decompression.
+            var isAllowed = authorizer.AllowsTopic(context, AclOperation.Write, topic.Name, OnDenial.Omit);
+            foreach (var partition in topic.PartitionData)
+            {
+                results.Add(Convert(isAllowed ? partition.Records.Bytes.Span : [], ref budget, out var batch));
+                partition.Records = new WireRecords(batch);
+            }
+        }
+
+        return results;
+    }
+
+    private static BatchValidationResult Convert(
+        ReadOnlySpan<byte> records,
+        ref DecompressionBudget budget,
+        out byte[] batch
+    )
+    {
+        // Kafka also accepts a record batch in these versions.
+        if (records.Length > LegacyMessage.MagicAt && records[LegacyMessage.MagicAt] >= RecordBatchHeader.CurrentMagic)
+        {
+            batch = records.ToArray();
+            return BatchValidationResult.Valid;
+        }
+
+        var converter = new UpConverter(budget.BytesMax);
+        var result = converter.Convert(records, out batch);
+        budget.Charge(records.Length, converter.DecompressedBytes);
+        return result;
+    }
+}

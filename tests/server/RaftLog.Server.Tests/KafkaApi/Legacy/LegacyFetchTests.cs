@@ -1,0 +1,140 @@
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Records;
+using RaftLog.Replication.Writing;
+using RaftLog.Server.KafkaApi.Legacy;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.KafkaApi.Legacy;
+
+public sealed class LegacyFetchTests(SharedBroker shared) : IClassFixture<SharedBroker>
+{
+    private readonly string _topic = shared.NewTopicName();
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(1, 0)]
+    [InlineData(2, 1)]
+    [InlineData(3, 1)]
+    public async Task Records_arrive_from_the_fetch_offset_on_in_the_format_of_the_version(short version, byte magic)
+    {
+        using var client = await ConnectAsync();
+        var batch = new RecordBatchBuilder(new() { Codec = CompressionCodec.Lz4 })
+            .Append(5, "k"u8, "skipped"u8)
+            .Append(6, "k"u8, "with header"u8, new RecordHeader("h", [1]))
+            .Append(7, "k"u8, default);
+        await client.ProduceAsync(_topic, batch.ToArray());
+
+        var fetched = await FetchAsync(client, offset: 1, version: version);
+
+        Assert.Equal(["1:with header", "2:null"], fetched.Messages());
+        Assert.Equal(3, fetched.HighWatermark);
+        var bytes = fetched.Records.Bytes.Span;
+        Assert.True(LegacyMessage.TryRead(ref bytes, out var first));
+        Assert.Equal((magic, magic == 0 ? -1 : 6), (first.Magic, first.Timestamp));
+    }
+
+    [Fact]
+    public async Task A_batch_that_expands_beyond_the_limit_arrives_in_parts_of_at_least_one_message()
+    {
+        using var client = await ConnectAsync();
+        var value = new string('x', 1000);
+        await client.ProduceAsync(
+            _topic,
+            Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Gzip }, value, value, value)
+        );
+
+        Assert.Equal([$"0:{value}", $"1:{value}"], (await FetchAsync(client, 0, bytesMax: 2500)).Messages());
+        Assert.Equal([$"2:{value}"], (await FetchAsync(client, 2, bytesMax: 10)).Messages());
+    }
+
+    [Fact]
+    public async Task A_fetch_passes_markers_that_fill_its_limit()
+    {
+        using var client = await ConnectAsync();
+        for (var producer = 0; producer < 5; producer++)
+            await AppendMarkerAsync(producer);
+        await client.ProduceAsync(_topic, Batches.Of("after"));
+
+        Assert.Equal(["5:after"], (await FetchAsync(client, 0, bytesMax: 100)).Messages());
+    }
+
+    [Fact]
+    public async Task A_fetch_at_a_final_marker_waits_for_the_next_record()
+    {
+        using var client = await ConnectAsync();
+        using var consumer = await shared.Broker.ConnectAsync();
+        await AppendMarkerAsync(producer: 1);
+
+        await consumer.SendAsync(Batches.Fetch(_topic, 0, 0, maxWaitMs: 3_600_000), 2);
+        await AppendMarkerAsync(producer: 2);
+        await client.ProduceAsync(_topic, Batches.Of("next"));
+
+        Assert.Equal(["2:next"], (await consumer.ReadAsync<FetchResponse>()).Only().Messages());
+    }
+
+    [Fact]
+    public async Task Each_partition_of_a_fixed_list_gets_its_oversized_record_in_turn()
+    {
+        using var client = await ConnectAsync(partitions: 2);
+        var request = Batches.Fetch(_topic, 0, 0);
+        request.Topics = [Batches.Topic(_topic, 0, 0, bytesMax: 10), Batches.Topic(_topic, 1, 0, bytesMax: 10)];
+        await client.ProduceAsync(_topic, Batches.Of("first"), partition: 0);
+        await client.ProduceAsync(_topic, Batches.Of("second"), partition: 1);
+
+        foreach (var expected in (string[])["0:first", "0:second"])
+        {
+            var response = await client.RoundTripAsync<FetchRequest, FetchResponse>(request, 1);
+            Assert.Equal([expected], response.Responses.Single().Partitions.SelectMany(static each => each.Messages()));
+        }
+    }
+
+    [Fact]
+    public async Task A_zstd_batch_is_an_error_once_the_earlier_records_are_read()
+    {
+        using var client = await ConnectAsync();
+        await client.ProduceAsync(_topic, Batches.Of("plain"));
+        await client.ProduceAsync(_topic, Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Zstd }, "zstd"));
+
+        Assert.Equal(["0:plain"], (await FetchAsync(client, 0)).Messages());
+        Assert.Equal(ErrorCode.UnsupportedCompressionType, (await FetchAsync(client, 1)).ErrorCode);
+    }
+
+    [Fact]
+    public async Task A_topic_can_forbid_the_conversion()
+    {
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic, 1, ("message.downconversion.enable", "false"));
+        await client.ProduceAsync(_topic, Batches.Of("a"));
+
+        Assert.Equal(ErrorCode.UnsupportedVersion, (await FetchAsync(client, 0)).ErrorCode);
+        Assert.Equal(ErrorCode.OffsetOutOfRange, (await FetchAsync(client, 9)).ErrorCode);
+    }
+
+    private Task<ProduceOutcome> AppendMarkerAsync(long producer) =>
+        shared
+            .Broker.PartitionOf(_topic)
+            .AppendMarkerAsync(
+                new(ControlRecordType.Commit, producer, 0, CoordinatorEpoch: 0, TimestampMs: 1),
+                MarkerKind.KeepsEpoch
+            );
+
+    private async Task<RawClient> ConnectAsync(int partitions = 1)
+    {
+        var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic, partitions);
+        return client;
+    }
+
+    private async Task<FetchResponse.PartitionData> FetchAsync(
+        RawClient client,
+        long offset,
+        int bytesMax = 1 << 20,
+        short version = 2
+    )
+    {
+        var request = Batches.Fetch(_topic, 0, offset);
+        request.Topics[0].Partitions[0].PartitionMaxBytes = bytesMax;
+        return (await client.RoundTripAsync<FetchRequest, FetchResponse>(request, version)).Only();
+    }
+}
