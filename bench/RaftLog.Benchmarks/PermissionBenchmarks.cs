@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using BenchmarkDotNet.Attributes;
+using RaftLog.Admin;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;

@@ -64,7 +64,7 @@ internal sealed class CommandTree : CliRootCommand
         Add(Explain());
         Add(Txn());
         Add(User());
-        Add(new Command("acl", "Manage ACLs.") { new AclList(), new AclAdd(), new AclRemove() });
+        Add(new Command("acl", "Manage ACLs.") { new AclList(), new AclAdd(), new AclRemove(), new AclCheck() });
         Add(new Command("quota", "Manage client quotas.") { new QuotaList(), new QuotaSet(), new QuotaUnset() });
         Add(Bench());
         Add(Debug());

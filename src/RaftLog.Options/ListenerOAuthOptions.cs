@@ -49,6 +49,9 @@ public sealed class ListenerOAuthOptions
     /// <summary>The claim that holds the user's name.</summary>
     public string NameClaim { get; set; } = "sub";
 
+    /// <summary>The claim that lists the user's groups, for <c>Group:</c> ACLs; null for no groups.</summary>
+    public string? GroupsClaim { get; set; }
+
     /// <summary>The allowed clock skew between the issuer and the broker.</summary>
     public TimeSpan ClockSkew { get; set; } = TimeSpan.FromSeconds(30);
 }

@@ -148,7 +148,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
                 return Credential.NotReady;
             if (verdict.User is { } user)
             {
-                client.Principal = ClientIdentity.UserPrefix + user;
+                (client.Groups, client.Principal) = (verdict.Groups, ClientIdentity.UserPrefix + user);
                 _users?.Authentication.Audit?.Authenticated(client, SaslMechanisms.OAuthBearer);
                 return Credential.OidcToken;
             }

@@ -29,6 +29,7 @@ internal static class OAuthChecks
             ("audiences", oauth.Audiences.Count > 0, false),
             ("jwksFile", oauth.JwksFile is not null, oauth.JwksUrl is null && !isDiscovered),
             ("jwksUrl", oauth.JwksUrl is not null, false),
+            ("groupsClaim", oauth.GroupsClaim is not null, false),
             ("jwksTokenFile", oauth.JwksTokenFile is not null, false),
         ];
         foreach (var (key, isSet, isRequired) in keys)

@@ -124,31 +124,58 @@ internal static class SecurityKeys
             "oauth",
             get,
             doc,
-            Keys<ListenerOAuthOptions>.TextKey(
-                "issuer",
-                "an issuer",
-                o => o.Issuer,
-                (o, v) => o.Issuer = v,
-                "The required `iss` claim."
-            ),
-            Keys<ListenerOAuthOptions>.TextKey(
-                "audience",
-                "an audience",
-                o => o.Audience,
-                (o, v) => o.Audience = v,
-                "The required `aud` claim."
-            ),
-            new NamesKey<ListenerOAuthOptions>(
-                "audiences",
-                o => o.Audiences,
-                "Several audiences, beside or instead of `audience`. A token must name one of them."
-            ),
-            ClaimKey(
-                "audienceClaim",
-                o => o.AudienceClaim,
-                (o, v) => o.AudienceClaim = v,
-                "The claim that holds the audience. Use `client_id` for Amazon Cognito's access tokens."
-            ),
+            [
+                Keys<ListenerOAuthOptions>.TextKey(
+                    "issuer",
+                    "an issuer",
+                    o => o.Issuer,
+                    (o, v) => o.Issuer = v,
+                    "The required `iss` claim."
+                ),
+                Keys<ListenerOAuthOptions>.TextKey(
+                    "audience",
+                    "an audience",
+                    o => o.Audience,
+                    (o, v) => o.Audience = v,
+                    "The required `aud` claim."
+                ),
+                new NamesKey<ListenerOAuthOptions>(
+                    "audiences",
+                    o => o.Audiences,
+                    "Several audiences, beside or instead of `audience`. A token must name one of them."
+                ),
+                ClaimKey(
+                    "audienceClaim",
+                    o => o.AudienceClaim,
+                    (o, v) => o.AudienceClaim = v,
+                    "The claim that holds the audience. Use `client_id` for Amazon Cognito's access tokens."
+                ),
+                .. JwksKeys(),
+                ClaimKey(
+                    "nameClaim",
+                    o => o.NameClaim,
+                    (o, v) => o.NameClaim = v,
+                    "The claim that holds the user's name."
+                ),
+                Keys<ListenerOAuthOptions>.TextKey(
+                    "groupsClaim",
+                    "a claim",
+                    o => o.GroupsClaim,
+                    (o, v) => o.GroupsClaim = v,
+                    "The claim that lists the user's groups, which `Group:NAME` ACLs match. Null for no groups."
+                ),
+                new ValueKey<ListenerOAuthOptions, TimeSpan>(
+                    "clockSkew",
+                    new Duration(TimeSpan.Zero, TimeSpan.FromMinutes(10)),
+                    o => o.ClockSkew,
+                    (o, v) => o.ClockSkew = v,
+                    "The tolerated clock skew between the issuer and the broker."
+                ),
+            ]
+        );
+
+    private static ConfigKey<ListenerOAuthOptions>[] JwksKeys() =>
+        [
             Keys<ListenerOAuthOptions>.TextKey(
                 "jwksFile",
                 "a file",

@@ -38,12 +38,18 @@ internal sealed record RegistryRequest(
 }
 
 /// <summary>The identity of a request's client.</summary>
-internal sealed record RegistrySender(string Principal, string Listener, string Address)
+internal sealed record RegistrySender(
+    string Principal,
+    string Listener,
+    string Address,
+    IReadOnlyList<string>? Groups = null
+)
 {
     internal static RegistrySender Of(ClientIdentity client) =>
-        new(client.Principal, client.Listener, client.Address.ToString());
+        new(client.Principal, client.Listener, client.Address.ToString(), client.Groups);
 
-    internal ClientIdentity ToClient() => new(Listener, IPEndPoint.Parse(Address)) { Principal = Principal };
+    internal ClientIdentity ToClient() =>
+        new(Listener, IPEndPoint.Parse(Address)) { Principal = Principal, Groups = [.. Groups ?? []] };
 }
 
 /// <summary>A REST response.</summary>

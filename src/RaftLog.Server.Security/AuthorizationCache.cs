@@ -23,6 +23,9 @@ internal sealed class AuthorizationCache(ImmutableSortedSet<StandardAcl> acls, s
     private int _count;
     private int _chars;
 
+    /// <summary>The client's groups that have any ACL.</summary>
+    internal ImmutableArray<string> Groups { get; init; } = [];
+
     /// <summary>False once the ACLs or the client's principal have changed.</summary>
     internal bool IsValidFor(ImmutableSortedSet<StandardAcl> current, string client) =>
         ReferenceEquals(acls, current) && (ReferenceEquals(principal, client) || principal == client);

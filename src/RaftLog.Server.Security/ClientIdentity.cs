@@ -1,5 +1,9 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
+using RaftLog.Admin;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Security.Authentication;
@@ -26,6 +30,9 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
 
     /// <summary>The principal, in Kafka's format. Changes once, when the client authenticates.</summary>
     internal string Principal { get; set; } = Anonymous;
+
+    /// <summary>The user's groups, as sorted <c>Group:</c> principals. Set before <see cref="Principal"/>.</summary>
+    internal ImmutableArray<string> Groups { get; set; } = [];
 
     /// <summary>The SASL state, or null on a listener without SASL.</summary>
     internal SaslAuthenticator? Sasl { get; set; }
@@ -89,6 +96,19 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
     /// </summary>
     internal static IPAddress NormalizeAddress(IPAddress address) =>
         address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+
+    /// <summary>Returns this client's group whose ACL decides an operation, or null if no such ACL does.</summary>
+    internal string? FindDecidingGroup(
+        ImmutableSortedSet<StandardAcl> acls,
+        AclOperation operation,
+        AclResource resource,
+        string name
+    ) =>
+        !Groups.IsEmpty
+        && new AclEvaluator(acls, Principal, address.Address, operation, resource, Groups).Decide(name)
+            is { IsForGroup: true } acl
+            ? acl.Principal
+            : null;
 
     /// <summary>Records the first non-empty client id.</summary>
     internal void RecordClientId(string? clientId)

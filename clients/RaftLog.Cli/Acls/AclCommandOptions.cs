@@ -1,5 +1,6 @@
 using System.Text.Json;
 using RaftLog.Admin.Planning;
+using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.Cli.Acls;
 
@@ -11,7 +12,13 @@ internal sealed class AclCommandOptions
         "--user",
         "NAME",
         "A SASL user name, a client certificate's principal, or * for all users.",
-        ParsePrincipal
+        static text => ParsePrincipal(UserPrefix, text)
+    );
+    private readonly Option<string[]> _userGroups = Values.Repeatable(
+        "--user-group",
+        "NAME",
+        "A group of users, as listed in their OAuth tokens.",
+        static text => ParsePrincipal(StandardAcl.GroupPrefix, text)
     );
     private readonly Option<string[]> _topics = Values.Repeatable(
         "--topic",
@@ -61,10 +68,15 @@ internal sealed class AclCommandOptions
         Description = "Deny ACLs instead of allow ACLs. Deny takes precedence.",
     };
 
-    internal IEnumerable<Option> PrincipalAndResourceOptions => [_users, _topics, _groups, _transactionalIds, _cluster];
+    internal IEnumerable<Option> PrincipalAndResourceOptions =>
+        [_users, _userGroups, _topics, _groups, _transactionalIds, _cluster];
 
     internal IEnumerable<Option> All =>
         [.. PrincipalAndResourceOptions, _prefixed, _operations, _producer, _consumer, _hosts, _deny];
+
+    /// <summary>The options that describe a client's request instead of an ACL.</summary>
+    internal IEnumerable<Option> RequestOptions =>
+        [.. PrincipalAndResourceOptions, _operations, _producer, _consumer, _hosts];
 
     internal static Row RowOf(AclRule acl) =>
         new()
@@ -79,10 +91,10 @@ internal sealed class AclCommandOptions
         };
 
     /// <inheritdoc cref="AccessRules.ProblemWithAcl"/>
-    internal static string? ProblemWith(AclRule acl) =>
-        AccessRules.ProblemWithAcl(
-            new(acl.Principal, acl.Resource, acl.Pattern, acl.Name, acl.Host, acl.Operation, acl.Permission)
-        );
+    internal static string? ProblemWith(AclRule acl) => AccessRules.ProblemWithAcl(ToStandard(acl));
+
+    internal static StandardAcl ToStandard(AclRule acl) =>
+        new(acl.Principal, acl.Resource, acl.Pattern, acl.Name, acl.Host, acl.Operation, acl.Permission);
 
     /// <summary>
     /// Returns a predicate for the ACLs that apply to the given users and resources, including wildcard and prefixed
@@ -90,7 +102,7 @@ internal sealed class AclCommandOptions
     /// </summary>
     internal Func<AclRule, bool> CreateListFilter(Invocation run)
     {
-        var (users, resources) = (run.Get(_users), ResourcesOf(run));
+        var (users, resources) = (PrincipalsOf(run), ResourcesOf(run));
         return acl =>
             (users.Length == 0 || acl.Principal == UserPrefix + "*" || users.Contains(acl.Principal))
             && (
@@ -113,9 +125,9 @@ internal sealed class AclCommandOptions
     {
         if (HasOperations(run))
             return BuildAcls(run).Contains;
-        var (users, resources, hosts, denies) = (run.Get(_users), ResourcesOf(run), run.Get(_hosts), run.Get(_deny));
+        var (users, resources, hosts, denies) = (PrincipalsOf(run), ResourcesOf(run), run.Get(_hosts), run.Get(_deny));
         if (users.Length == 0 && resources.Count == 0)
-            throw run.UsageError("Specify --user, --topic, --group, --transactional-id or --cluster.");
+            throw run.UsageError("Specify --user, --user-group, --topic, --group, --transactional-id or --cluster.");
         return acl =>
             (users.Length == 0 || users.Contains(acl.Principal))
             && (resources.Count == 0 || resources.Contains((acl.Resource, acl.Name, acl.Pattern)))
@@ -125,14 +137,14 @@ internal sealed class AclCommandOptions
 
     /// <summary>Spares the broker the ACLs of other users, if the options name one user.</summary>
     internal AclFilter CreateUserFilter(Invocation run) =>
-        new() { Principal = run.Get(_users) is [var user] ? user : null };
+        new() { Principal = PrincipalsOf(run) is [var user] ? user : null };
 
     /// <exception cref="CliException">The options define no ACL.</exception>
     internal List<AclRule> BuildAcls(Invocation run)
     {
         var resources = ResourcesOf(run);
-        if (run.Get(_users).Length == 0)
-            throw run.UsageError("--user is missing.");
+        if (PrincipalsOf(run).Length == 0)
+            throw run.UsageError("--user is missing. For a group of users, use --user-group.");
         if (resources.Count == 0)
             throw run.UsageError("Specify --topic, --group, --transactional-id or --cluster.");
         if (!HasOperations(run))
@@ -142,7 +154,7 @@ internal sealed class AclCommandOptions
         if (run.Get(_consumer) && run.Get(_groups).Length == 0)
             throw run.UsageError("--consumer needs a --group. For a consumer without a group, use --operation read.");
         var acls =
-            from user in run.Get(_users)
+            from user in PrincipalsOf(run)
             from resource in resources
             from operation in ExpandOperations(run, resource.Kind)
             from host in run.Get(_hosts).DefaultIfEmpty("*")
@@ -155,12 +167,11 @@ internal sealed class AclCommandOptions
         return [.. acls.Distinct()];
     }
 
-    private static string ToKebabCase<T>(T value)
+    internal static string ToKebabCase<T>(T value)
         where T : struct, Enum => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
 
-    private static string ParsePrincipal(string text) =>
-        UserPrefix
-        + Values.NotEmpty(text.StartsWith(UserPrefix, StringComparison.Ordinal) ? text[UserPrefix.Length..] : text);
+    private static string ParsePrincipal(string prefix, string text) =>
+        prefix + Values.NotEmpty(text.StartsWith(prefix, StringComparison.Ordinal) ? text[prefix.Length..] : text);
 
     /// <summary>Also accepts the spellings of Kafka's tools: <c>DescribeConfigs</c>, <c>DESCRIBE_CONFIGS</c>.</summary>
     private static AclOperation ParseOperation(string text)
@@ -174,6 +185,8 @@ internal sealed class AclCommandOptions
             ? found
             : throw new FormatException($"one of {string.Join(", ", known.Select(ToKebabCase))}");
     }
+
+    private string[] PrincipalsOf(Invocation run) => [.. run.Get(_users), .. run.Get(_userGroups)];
 
     private bool HasOperations(Invocation run) =>
         run.Get(_operations).Length > 0 || run.Get(_producer) || run.Get(_consumer);

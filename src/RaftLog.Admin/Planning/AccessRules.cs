@@ -62,8 +62,8 @@ internal static class AccessRules
     internal static string? ProblemWithAcl(StandardAcl acl) =>
         acl switch
         {
-            _ when !acl.Principal.StartsWith(UserPrefix, StringComparison.Ordinal) || acl.Principal == UserPrefix =>
-                $"The principal is '{acl.Principal}'. Write User:NAME, or User:* for every user.",
+            _ when acl.Principal.Split(':', 2) is not (["User", not ""] or ["Group", not ("" or "*")]) =>
+                $"The principal is '{acl.Principal}'. Write User:NAME, Group:NAME, or User:* for every user.",
             { Host: not StandardAcl.AnyHost } when !IsAddress(acl.Host) =>
                 $"The host '{acl.Host}' is not an IP address. Write one IP address, or * for every address.",
             _ when Operations.TryGetValue(acl.Resource, out var valid) && !valid.Contains(acl.Operation) =>
@@ -75,7 +75,7 @@ internal static class AccessRules
                 "Only the literal name * is a wildcard, and the prefix * is not. Add the ACLs for * separately, without the prefixed pattern.",
             { Resource: AclResource.Topic } when HasLiteralAsterisk(acl.Name) =>
                 $"Only the literal name * is a wildcard, so {acl.Name} matches no topic. For a prefix, omit the * and choose the prefixed pattern.",
-            _ => ProblemWithName(acl.Principal[UserPrefix.Length..]) ?? ProblemWithName(acl.Name),
+            _ => ProblemWithName(acl.Principal.Split(':', 2)[1]) ?? ProblemWithName(acl.Name),
         };
 
     /// <summary>True for a name such as <c>eu.*</c>. Its asterisk is not a wildcard, so it matches no topic.</summary>

@@ -25,6 +25,9 @@ public sealed record StandardAcl(
     /// <summary>The wildcard principal.</summary>
     public const string WildcardPrincipal = "User:*";
 
+    /// <summary>The start of a principal that names a group of users.</summary>
+    public const string GroupPrefix = "Group:";
+
     /// <summary>The wildcard resource name, for literal patterns.</summary>
     public const string AnyName = "*";
 
@@ -39,6 +42,9 @@ public sealed record StandardAcl(
     /// therefore adjacent, and a name's prefixes sort before the name.
     /// </summary>
     public static IComparer<StandardAcl> Order { get; } = Comparer<StandardAcl>.Create(Compare);
+
+    /// <summary>True if the principal is a group of users.</summary>
+    public bool IsForGroup => Principal.StartsWith(GroupPrefix, StringComparison.Ordinal);
 
     private static int Compare(StandardAcl left, StandardAcl right)
     {

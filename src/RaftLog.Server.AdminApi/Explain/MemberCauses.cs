@@ -75,7 +75,9 @@ internal static class MemberCauses
             "fetchDenied",
             $"{Capitalize(ConsumerName(denied[0]))} is not authorized to read {Names(denied)}.",
             ["Its fetches fail with TOPIC_AUTHORIZATION_FAILED.", .. denied.Take(ListedMax).Select(DescribeLag)],
-            "Allow the member's principal Read on the topic, or remove the deny ACL. The audit log names the principal.",
+            denied[0].Fetches?.DeniedGroup is { } group
+                ? $"The member's user belongs to {group}, which an ACL denies Read. Remove that ACL, or the user from the group."
+                : "Allow the member's principal Read on the topic, or remove the deny ACL. The audit log names the principal.",
             $"raftlog acl list --topic {ShellArgument(denied[0].After.Topic)}"
         );
 

@@ -19,6 +19,7 @@ namespace RaftLog.Server.AdminApi.FanOut;
 /// <param name="Leadership">The query for the partitions that the broker leads.</param>
 /// <param name="RestartCheck">True to include the first reasons against restarting the broker.</param>
 /// <param name="RestartLeaseFor">The broker whose restart check also acquires the restart lease.</param>
+/// <param name="PrincipalGroups">The caller's groups, which are trusted like its principal.</param>
 internal sealed record BrokerReportRequest(
     string Principal = "",
     string Address = "",
@@ -29,7 +30,8 @@ internal sealed record BrokerReportRequest(
     ObservationRequest? Watch = null,
     LeadershipQuery? Leadership = null,
     bool RestartCheck = false,
-    int? RestartLeaseFor = null
+    int? RestartLeaseFor = null,
+    IReadOnlyList<string>? PrincipalGroups = null
 );
 
 internal sealed record GroupListQuery(string? Search, string? State, string? Topic, Paging Paging, string? Type = null)

@@ -49,6 +49,7 @@ internal sealed class BrokerReports
             query with
             {
                 Principal = client.Principal,
+                PrincipalGroups = client.Groups,
                 Address = client.Address.Address.ToString(),
             },
             PeerJson.Default.BrokerReportRequest

@@ -37,6 +37,7 @@ internal sealed class LocalReporter(
         var client = new ClientIdentity(AdminAccess.Listener, new IPEndPoint(IPAddress.Parse(query.Address), 0))
         {
             Principal = query.Principal,
+            Groups = [.. query.PrincipalGroups ?? []],
         };
         var caller = callers.Create(client);
         var watch = query.Watch is { } wanted ? await sampler.SampleAsync(wanted, Disk) : null;

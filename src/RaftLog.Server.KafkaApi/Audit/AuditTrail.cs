@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.KafkaApi.Requests;
@@ -40,6 +42,9 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
 
     /// <summary>The topic that also receives the events; null if none is configured.</summary>
     internal AuditTopic? Topic { get; init; }
+
+    /// <summary>Returns the current ACLs, which show the group that has caused a denial.</summary>
+    internal Func<ImmutableSortedSet<StandardAcl>> Acls { get; init; } = static () => [];
 
     private OmittedDenials Omitted =>
         LazyInitializer.EnsureInitialized(ref _omitted, () =>
@@ -114,19 +119,14 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
         }
 
         var lacking = context.Route is { } route ? $"lacks {operation} for {route}" : $"lacks {operation}";
-        var what = $"{resource.ToString().ToLowerInvariant()} {name}".TrimEnd();
-        if (ShouldLog(client, context.ClientId, client.Principal, $"{context.Api} {lacking}", what, DenialInterval))
-            Write(
-                client,
-                context.ClientId,
-                client.Principal,
-                context.Api.ToString(),
-                what,
-                lacking,
-                ErrorOf(resource),
-                isChange: false
-            );
+        if (client.FindDecidingGroup(Acls(), operation, resource, name) is { } group)
+            lacking += $", denied to {group}";
+        WriteDecision(context, resource, name, lacking, ErrorOf(resource));
     }
+
+    /// <summary>Audits an operation that only a group's ACL allows, since the principal does not explain it.</summary>
+    internal void AllowedByGroup(IAuthorizableRequest context, AuthorizationCache.AuthorizationKey key, string group) =>
+        WriteDecision(context, key.Resource, key.Name, $"{key.Operation} allowed to {group}", ErrorCode.None);
 
     internal void Created(RequestContext context, string topic) =>
         Write(context, $"topic {topic}", "created", ErrorCode.None);
@@ -152,6 +152,29 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     {
         if (AuditedChanges.IsAudited(request))
             context.Completed = CallbackFor(context, request);
+    }
+
+    private void WriteDecision(
+        IAuthorizableRequest context,
+        AclResource resource,
+        string? name,
+        string decision,
+        ErrorCode outcome
+    )
+    {
+        var (client, what) = (context.Client, $"{resource.ToString().ToLowerInvariant()} {name}".TrimEnd());
+        var interval = outcome == ErrorCode.None ? SuccessInterval : DenialInterval;
+        if (ShouldLog(client, context.ClientId, client.Principal, $"{context.Api} {decision}", what, interval))
+            Write(
+                client,
+                context.ClientId,
+                client.Principal,
+                context.Api.ToString(),
+                what,
+                decision,
+                outcome,
+                isChange: false
+            );
     }
 
     // A separate method, so that requests that are not audited allocate no closure.

@@ -380,8 +380,21 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         var client = ClientName.Of(_context);
         foreach (var target in _plan.Targets)
         {
-            if (target.Group is { } group)
-                _dependencies.Taps.Fetched(client, group, target.Query.FetchOffset, target.Bytes > 0, target.Error);
+            if (target.Group is not { } group)
+                continue;
+            var deniedGroup = target is { Error: ErrorCode.TopicAuthorizationFailed, KnownName: { } topic }
+                ? _context.Client.FindDecidingGroup(
+                    _dependencies.Cluster.Image.Acls,
+                    AclOperation.Read,
+                    AclResource.Topic,
+                    topic
+                )
+                : null;
+            _dependencies.Taps.Fetched(
+                client,
+                group,
+                new(target.Query.FetchOffset, target.Bytes > 0, target.Error, deniedGroup)
+            );
         }
     }
 

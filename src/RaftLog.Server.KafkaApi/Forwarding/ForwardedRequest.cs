@@ -11,6 +11,7 @@ namespace RaftLog.Server.KafkaApi.Forwarding;
 /// <remarks>
 /// <code>
 /// request   version(1) listener principal address : compact strings | port : int32 | Kafka request header and body
+///           version 2 has count : int32 | groups : compact strings, after the port
 /// response  first error : int16 | Kafka response header and body
 /// </code>
 /// The principal is trusted because the caller has authenticated as a broker of this cluster. The first error is
@@ -19,6 +20,9 @@ namespace RaftLog.Server.KafkaApi.Forwarding;
 internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Header, IWireMessage Body)
 {
     private const byte EnvelopeVersion = 1;
+
+    /// <summary>Only for a client with groups. An earlier release rejects it, and so ignores no deny ACL.</summary>
+    private const byte GroupsEnvelopeVersion = 2;
 
     /// <summary>
     /// The size prefix of a Kafka frame. It is stripped because the peer protocol already carries the length.
@@ -29,11 +33,15 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
     {
         var output = new ArrayBufferWriter<byte>(256);
         var writer = new KafkaWriter(output);
-        writer.WriteRaw([EnvelopeVersion]);
+        writer.WriteRaw(client.Groups.IsEmpty ? [EnvelopeVersion] : [GroupsEnvelopeVersion]);
         writer.WriteString(client.Listener, flexible: true);
         writer.WriteString(client.Principal, flexible: true);
         writer.WriteString(client.Address.Address.ToString(), flexible: true);
         writer.WriteInt32(client.Address.Port);
+        if (!client.Groups.IsEmpty)
+            writer.WriteInt32(client.Groups.Length);
+        foreach (var group in client.Groups)
+            writer.WriteString(group, flexible: true);
         writer.WriteRaw(
             Frame(frame =>
                 FrameEncoder.WriteRequest(
@@ -60,9 +68,9 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
         {
             var reader = new KafkaReader(bytes);
             var version = (byte)reader.ReadInt8();
-            if (version != EnvelopeVersion)
+            if (version is not (EnvelopeVersion or GroupsEnvelopeVersion))
                 throw new InvalidDataException(
-                    $"Unsupported forwarded request version {version}; this release supports version {EnvelopeVersion}."
+                    $"Unsupported forwarded request version {version}; this release supports versions up to {GroupsEnvelopeVersion}."
                 );
             var listener = reader.ReadString(flexible: true);
             var principal = reader.ReadString(flexible: true);
@@ -70,12 +78,15 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
             var port = reader.ReadInt32();
             if (!IPAddress.TryParse(address, out var ip) || port is < IPEndPoint.MinPort or > IPEndPoint.MaxPort)
                 throw new InvalidDataException("The forwarded request has an invalid client address.");
+            List<string> groups = [];
+            for (var left = version == GroupsEnvelopeVersion ? reader.ReadInt32() : 0; left > 0; left--)
+                groups.Add(reader.ReadString(flexible: true));
             var status = RequestDecoder.TryDecode(bytes[reader.Position..], out var header, out var body);
             if (status != DecodeStatus.Done)
                 throw new InvalidDataException($"Cannot decode the forwarded request: {status}.");
             // body is not null: the decode status is Done.
             return new ForwardedRequest(
-                new ClientIdentity(listener, new IPEndPoint(ip, port)) { Principal = principal },
+                new ClientIdentity(listener, new IPEndPoint(ip, port)) { Principal = principal, Groups = [.. groups] },
                 header,
                 body!
             );

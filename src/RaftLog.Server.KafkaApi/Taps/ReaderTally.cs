@@ -7,10 +7,12 @@ namespace RaftLog.Server.KafkaApi.Taps;
 /// <param name="RepeatedOffset">The fetch offset that returned records most often; null if none did so twice.</param>
 /// <param name="Times">The number of fetches that returned records at that offset.</param>
 /// <param name="IsDenied">True if the ACLs denied the last fetch. Earlier releases do not report denials.</param>
+/// <param name="DeniedGroup">The client's group whose ACL denied it, if any.</param>
 internal sealed record ReaderTally(
     ClientName Client,
     long Offset,
     long? RepeatedOffset,
     int Times,
-    bool IsDenied = false
+    bool IsDenied = false,
+    string? DeniedGroup = null
 );

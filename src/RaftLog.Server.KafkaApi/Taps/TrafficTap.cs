@@ -48,7 +48,7 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
             _rejections[(group, error)] = (_rejections.GetValueOrDefault((group, error)).Count + 1, message);
     }
 
-    internal void Fetched(ClientName name, RaftGroupId group, long offset, bool hasRecords, ErrorCode error)
+    internal void Fetched(ClientName name, RaftGroupId group, in FetchOutcome outcome)
     {
         if (!_readers.TryGetValue(group, out var readers))
             return;
@@ -56,7 +56,7 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
         {
             if (!readers.TryGetValue(name, out var reader) && readers.Count < ReadersMax)
                 readers.Add(name, reader = new Reader());
-            reader?.Fetched(offset, hasRecords, error);
+            reader?.Fetched(outcome);
         }
     }
 
@@ -89,14 +89,15 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
         private const int OffsetsMax = 64;
 
         private readonly Dictionary<long, int> _served = [];
-        private long _offset;
-        private bool _isDenied;
+        private FetchOutcome _last;
 
-        internal void Fetched(long offset, bool hasRecords, ErrorCode error)
+        internal void Fetched(in FetchOutcome outcome)
         {
-            (_offset, _isDenied) = (offset, error == ErrorCode.TopicAuthorizationFailed);
-            if (hasRecords && (_served.TryGetValue(offset, out var times) || _served.Count < OffsetsMax))
-                _served[offset] = times + 1;
+            _last = outcome;
+            if (
+                outcome.HasRecords && (_served.TryGetValue(outcome.Offset, out var times) || _served.Count < OffsetsMax)
+            )
+                _served[outcome.Offset] = times + 1;
         }
 
         internal ReaderTally TallyOf(ClientName name)
@@ -105,7 +106,8 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
                 .OrderByDescending(static each => each.Value)
                 .ThenBy(static each => each.Key)
                 .FirstOrDefault();
-            return new ReaderTally(name, _offset, times > 1 ? offset : null, times, _isDenied);
+            var isDenied = _last.Error == ErrorCode.TopicAuthorizationFailed;
+            return new ReaderTally(name, _last.Offset, times > 1 ? offset : null, times, isDenied, _last.DeniedGroup);
         }
     }
 }

@@ -50,9 +50,9 @@ internal sealed class TrafficTaps
     }
 
     /// <summary>Records a partition's fetch response, with or without records.</summary>
-    internal void Fetched(ClientName client, RaftGroupId group, long offset, bool hasRecords, ErrorCode error)
+    internal void Fetched(ClientName client, RaftGroupId group, in FetchOutcome outcome)
     {
         foreach (var tap in _open)
-            tap.Fetched(client, group, offset, hasRecords, error);
+            tap.Fetched(client, group, outcome);
     }
 }

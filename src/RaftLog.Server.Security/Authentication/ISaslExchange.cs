@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace RaftLog.Server.Security.Authentication;
 
 /// <summary>The server side of one SASL exchange. Processes tokens, independently of the connection.</summary>
@@ -21,6 +23,12 @@ internal readonly record struct SaslStep(byte[] Token, string? User = null, Sasl
 {
     /// <summary>The credential's remaining lifetime; null if only the listener's limit applies.</summary>
     internal TimeSpan? Lifetime { get; init; }
+
+    /// <summary>The user's groups as sorted principals, on success.</summary>
+    internal ImmutableArray<string> Groups { get; init; } = [];
+
+    /// <summary>True if the mechanism ends with the client's token, so that a raw token gets no response.</summary>
+    internal bool HasNoToken { get; init; }
 
     internal static SaslStep Fail(string reason, string? text = null, string? user = null) =>
         new([], Failure: new SaslFailure(reason, text, user));

@@ -40,7 +40,7 @@ internal sealed class OAuthBearerExchange(OAuthTokenValidator validator) : ISasl
 
         var result = await validator.AuthenticateAsync(bearer[Scheme.Length..]);
         if (result.User is { } user && (parts[0] == "n,," || parts[0] == $"n,a={Escaped(user)},"))
-            return new SaslStep([], user) { Lifetime = result.Lifetime };
+            return new SaslStep([], user) { Lifetime = result.Lifetime, Groups = result.Groups };
         if (result.IsPostponed)
             return new SaslStep([], Failure: new SaslFailure(result.Problem) { IsTemporary = true });
         _problem = result.User is null ? result.Problem : "the authorization id differs from the user name";

@@ -1,7 +1,10 @@
+using System.Collections.Immutable;
 using System.Security.Claims;
+using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Observability;
 
@@ -116,13 +119,47 @@ internal sealed class OAuthTokenValidator : IDisposable
         var names = read.Claims.Where(claim => claim.Type == _options.NameClaim).ToList();
         if (names is not [{ ValueType: ClaimValueTypes.String, Value: { Length: > 0 } name }])
             return Reject($"its token has no name in the claim {_options.NameClaim}");
+        if (FindGroupsProblem(read) is { } problem)
+            return Reject(problem);
         var left = read.ValidTo - DateTime.UtcNow;
-        return new(name, left > ShortestLifetime ? left : ShortestLifetime, "");
+        return new(name, left > ShortestLifetime ? left : ShortestLifetime, "")
+        {
+            Groups =
+            [
+                .. GroupClaimsOf(read)
+                    .Select(static claim => StandardAcl.GroupPrefix + claim.Value)
+                    .Distinct()
+                    .Order(StringComparer.Ordinal),
+            ],
+        };
     }
 
     private static TokenVerdict Reject(string problem) => new(null, TimeSpan.Zero, problem);
 
     private static TokenVerdict Postpone(string problem) => Reject(problem) with { IsPostponed = true };
+
+    private IEnumerable<Claim> GroupClaimsOf(JsonWebToken token) =>
+        token.Claims.Where(claim => claim.Type == _options.GroupsClaim);
+
+    /// <summary>A token whose groups are unknown is rejected, because it would escape their deny ACLs.</summary>
+    private string? FindGroupsProblem(JsonWebToken token)
+    {
+        if (_options.GroupsClaim is not { } name)
+            return null;
+        if (GroupClaimsOf(token).Any(static claim => claim.ValueType != ClaimValueTypes.String))
+            return $"its token's claim {name} is neither a name nor a list of names";
+
+        // OpenID Connect Core §5.6.2. Microsoft Entra ID does this for a user with over 200 groups.
+        var isElsewhere =
+            (
+                token.TryGetPayloadValue<JsonElement>("_claim_names", out var distributed)
+                && distributed.ValueKind == JsonValueKind.Object
+                && distributed.TryGetProperty(name, out _)
+            ) || (name == "groups" && token.TryGetClaim("hasgroups", out _));
+        return isElsewhere
+            ? $"its token only refers to the claim {name}; make the issuer list just the groups of this application"
+            : null;
+    }
 
     /// <summary>True if the token claims to be the issuer's, and names a key that a rotation may have added.</summary>
     private bool MayHaveNewKey(TokenValidationResult result, string token) =>
@@ -197,6 +234,9 @@ internal sealed class OAuthTokenValidator : IDisposable
 /// <param name="Problem">The reason that the token is not accepted.</param>
 internal readonly record struct TokenVerdict(string? User, TimeSpan Lifetime, string Problem)
 {
+    /// <summary>The user's groups, as sorted principals.</summary>
+    internal ImmutableArray<string> Groups { get; init; } = [];
+
     /// <summary>
     /// True if the broker lacks the key to judge the token. The client must not be told that its token is invalid,
     /// which Java's client treats as fatal.

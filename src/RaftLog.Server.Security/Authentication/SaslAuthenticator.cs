@@ -128,10 +128,7 @@ internal sealed class SaslAuthenticator(
             await Task.Delay(delay, services.Time, cancellationToken);
         _hasWaited = true;
         var step = await exchange.NextAsync(token);
-        var failure = step.Failure
-            ?? (
-                _user is not null && step.User is not null && step.User != _user ? ChangedUser(_user, step.User) : null
-            );
+        var failure = step.Failure ?? FindChangedIdentity(step);
         if (failure is { IsTemporary: true })
         {
             Fail(ErrorCode.NetworkException, failure);
@@ -156,6 +153,7 @@ internal sealed class SaslAuthenticator(
 
         if (step.User is null)
             return new(ErrorCode.None, null, step.Token, false);
+        client.Groups = step.Groups;
         Finish(step.User, step.Lifetime);
         return new(ErrorCode.None, null, step.Token, false)
         {
@@ -166,12 +164,21 @@ internal sealed class SaslAuthenticator(
     private Task<SaslStep> QueuePasswordCheckAsync(Func<SaslStep> check) =>
         services.Checks.CheckAsync(client.Address.Address, _isAuthenticated, check, cancellationToken);
 
-    private static SaslFailure ChangedUser(string before, string now) =>
-        new(
-            "it changed the user during re-authentication",
-            $"Cannot change principals during re-authentication from User.{before}: User.{now}",
-            now
-        );
+    /// <summary>Fetch sessions and caches rely on a connection's identity, so it must not change.</summary>
+    private SaslFailure? FindChangedIdentity(in SaslStep step)
+    {
+        if (_user is null || step.User is null)
+            return null;
+        if (step.User != _user)
+            return new(
+                "it changed the user during re-authentication",
+                $"Cannot change principals during re-authentication from User.{_user}: User.{step.User}",
+                step.User
+            );
+        return step.Groups.SequenceEqual(client.Groups)
+            ? null
+            : new("its groups have changed, so it must reconnect", User: _user) { IsTemporary = true };
+    }
 
     private void Finish(string user, TimeSpan? credentialLifetime)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using RaftLog.Admin;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 
@@ -23,6 +24,9 @@ internal sealed class AclAuthorizer(Func<ImmutableSortedSet<StandardAcl>> curren
     /// </summary>
     internal Func<bool> AllowsEveryoneIfNoAcl { get; init; } = static () => false;
 
+    /// <summary>Receives the group whose ACL has allowed an operation. A cached result is not reported again.</summary>
+    internal Action<IAuthorizableRequest, AuthorizationCache.AuthorizationKey, string>? AllowedByGroup { get; init; }
+
     public bool HasAcls => true;
 
     public bool Allows(
@@ -31,29 +35,44 @@ internal sealed class AclAuthorizer(Func<ImmutableSortedSet<StandardAcl>> curren
         AclResource resource,
         string name,
         OnDenial onDenial = OnDenial.Fail
-    ) => Authorize(context.Client, new(operation, resource, name), isCacheable: onDenial != OnDenial.Omit);
+    ) => Authorize(context, new(operation, resource, name), isCacheable: onDenial != OnDenial.Omit);
 
     public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) =>
-        Authorize(context.Client, new(operation, resource, null), isCacheable: true);
+        Authorize(context, new(operation, resource, null), isCacheable: true);
 
     /// <param name="key">The operation and resource.</param>
     /// <param name="isCacheable">
     /// False to skip caching for resources that the client did not name. Thousands of connections listing thousands of
     /// topics would otherwise exhaust memory.
     /// </param>
-    private bool Authorize(ClientIdentity client, in AuthorizationCache.AuthorizationKey key, bool isCacheable)
+    private bool Authorize(IAuthorizableRequest context, in AuthorizationCache.AuthorizationKey key, bool isCacheable)
     {
+        var client = context.Client;
         var (acls, principal) = (current(), client.Principal);
         var cache = client.AuthorizationCache;
         if (cache is null || !cache.IsValidFor(acls, principal))
-            client.AuthorizationCache = cache = new AuthorizationCache(acls, principal);
+            client.AuthorizationCache = cache = new AuthorizationCache(acls, principal)
+            {
+                Groups = AclEvaluator.GroupsWithAcls(acls, client.Groups),
+            };
         if (cache.TryGet(key, out var isAllowed))
             return isAllowed;
-        var evaluator = new AclEvaluator(acls, principal, client.Address.Address, key.Operation, key.Resource);
+        var evaluator = new AclEvaluator(
+            acls,
+            principal,
+            client.Address.Address,
+            key.Operation,
+            key.Resource,
+            cache.Groups
+        );
+        var isSuperUser = _superUsers.Contains(principal);
+        var deciding = isSuperUser || key.Name is null ? null : evaluator.Decide(key.Name);
         isAllowed =
-            _superUsers.Contains(principal)
-            || (key.Name is { } name ? evaluator.Allows(name) : evaluator.AllowsAny())
+            isSuperUser
+            || (key.Name is null ? evaluator.AllowsAny() : deciding is { Permission: AclPermission.Allow })
             || (AllowsEveryoneIfNoAcl() && !HasAcl(acls, key));
+        if (isCacheable && deciding is { Permission: AclPermission.Allow, IsForGroup: true })
+            AllowedByGroup?.Invoke(context, key, deciding.Principal);
         if (isCacheable)
             cache.Add(key, isAllowed);
         return isAllowed;

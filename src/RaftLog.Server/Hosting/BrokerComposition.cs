@@ -212,7 +212,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         node.Calls.Register(PeerCallKind.TransferLeadership, transfers.HandleAsync);
         var internalProducer = ServeInternalProducer(node, cluster, shares);
         var audit = CreateAudit(node, cluster, internalProducer, metrics, loggers);
-        var authorizer = new AuditingAuthorizer(AuthorizerOf(node, cluster, metrics, loggers), audit);
+        var authorizer = new AuditingAuthorizer(AuthorizerOf(node, cluster, audit, metrics, loggers), audit);
         return new HandlerServices
         {
             Cluster = cluster,
@@ -275,6 +275,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     ) =>
         new(loggers, node.Time)
         {
+            Acls = () => cluster.Image.Acls,
             Topic = node.Options.Security.Audit.Topic is { } topic
                 ? new AuditTopic(
                     topic,
@@ -471,6 +472,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     private IAuthorizer AuthorizerOf(
         BrokerNode node,
         ClusterMetadata cluster,
+        AuditTrail audit,
         BrokerMetrics metrics,
         ILoggerFactory loggers
     )
@@ -481,6 +483,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var rules = new AclAuthorizer(() => cluster.Image.Acls, AuthorizationChecks.SuperUsersOf(security))
         {
             AllowsEveryoneIfNoAcl = () => security.AllowEveryoneIfNoAcl && isServingClients(),
+            AllowedByGroup = audit.AllowedByGroup,
         };
         return security.Authorizer == AuthorizerKind.Acl
             ? rules

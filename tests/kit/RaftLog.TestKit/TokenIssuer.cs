@@ -22,10 +22,11 @@ internal sealed class TokenIssuer : IDisposable
 
     internal string JwksFile { get; } = Path.GetTempFileName();
 
-    internal string TokenFor(string user, string audience = Audience, int lifetimeSeconds = 3600)
+    /// <summary><paramref name="more"/> has further claims as JSON members, each after a comma.</summary>
+    internal string TokenFor(string user, string audience = Audience, int lifetimeSeconds = 3600, string more = "")
     {
         var expiry = DateTimeOffset.UtcNow.ToUnixTimeSeconds() + lifetimeSeconds;
-        var claims = $$"""{"iss":"{{Name}}","aud":"{{audience}}","sub":"{{user}}","exp":{{expiry}}}""";
+        var claims = $$"""{"iss":"{{Name}}","aud":"{{audience}}","sub":"{{user}}","exp":{{expiry}}{{more}}}""";
         var header = Base64Url.EncodeToString("""{"alg":"ES256"}"""u8);
         var content = $"{header}.{Base64Url.EncodeToString(Encoding.UTF8.GetBytes(claims))}";
         var signature = _key.SignData(Encoding.UTF8.GetBytes(content), HashAlgorithmName.SHA256);

@@ -29,6 +29,24 @@ public class AccessTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Check_names_the_group_whose_ACL_decides()
+    {
+        var scene = new CliScenario(live);
+        await scene.DoAsync("acl add --user-group finance --operation read --topic orders --prefixed");
+        await scene.DoAsync("acl add --user-group interns --operation all --topic orders --deny --yes");
+        const string Check = "acl check --user alice --operation read --topic orders";
+
+        var allowed = await scene.DoAsync($"{Check} --user-group finance");
+        var denied = (await scene.RunAsync($"{Check} --user-group finance --user-group interns")).Expect(
+            ExitCode.Failed
+        );
+
+        Assert.Equal(scene.Own("read topic orders * allowed Group:finance orders prefixed"), allowed.Rows[1]);
+        Assert.Equal(scene.Own("read topic orders * denied Group:interns orders literal"), denied.Rows[1]);
+        Assert.Equal(scene.Own("read topic orders * denied - - -"), (await scene.RunAsync(Check)).Rows[1]);
+    }
+
+    [Fact]
     public async Task The_first_wildcard_ACL_of_an_open_cluster_warns()
     {
         await using var open = await LiveCluster.StartAsync(1, allowsEveryoneIfNoAcl: true);

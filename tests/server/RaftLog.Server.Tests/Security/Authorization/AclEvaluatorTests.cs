@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Net;
+using RaftLog.Admin;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
-using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.Tests.Security.Authorization;
 

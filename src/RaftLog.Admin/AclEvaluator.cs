@@ -3,7 +3,7 @@ using System.Net;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 
-namespace RaftLog.Server.Security.Authorization;
+namespace RaftLog.Admin;
 
 /// <summary>
 /// Evaluates the ACLs for one client, operation and resource type. Deny overrides Allow, and the default is to deny.
@@ -14,27 +14,60 @@ namespace RaftLog.Server.Security.Authorization;
 /// <param name="address">The client's address.</param>
 /// <param name="operation">The requested operation.</param>
 /// <param name="resource">The resource type.</param>
+/// <param name="groups">The client's group principals.</param>
 internal readonly struct AclEvaluator(
     ImmutableSortedSet<StandardAcl> acls,
     string principal,
     IPAddress address,
     AclOperation operation,
-    AclResource resource
+    AclResource resource,
+    ImmutableArray<string> groups = default
 )
 {
     private readonly IPAddress _address = Normalize(address);
 
-    internal bool Allows(string name)
-    {
-        var isAllowed = false;
-        return !Denies(name, isExact: true, ref isAllowed) && isAllowed;
-    }
+    private int PrincipalCount => 2 + (groups.IsDefault ? 0 : groups.Length);
+
+    /// <summary>Returns the groups that have any ACL. A token can list hundreds of others.</summary>
+    internal static ImmutableArray<string> GroupsWithAcls(
+        ImmutableSortedSet<StandardAcl> acls,
+        ImmutableArray<string> groups
+    ) =>
+        groups.RemoveAll(group =>
+            LowerBound(acls, group, AclResource.Unknown, default, "") is var first
+            && (first == acls.Count || acls[first].Principal != group)
+        );
+
+    internal bool Allows(string name) => Decide(name) is { Permission: AclPermission.Allow };
+
+    /// <summary>
+    /// Returns the deciding ACL: one that denies, or else one that allows, or else null. The user's own ACLs come
+    /// before those of its groups.
+    /// </summary>
+    internal StandardAcl? Decide(string name) => Decide(name, isExact: true);
 
     /// <summary>
     /// True if <see cref="Allows"/> holds for at least one possible name. An allowed prefix qualifies unless an ACL
     /// denies the whole prefix.
     /// </summary>
-    internal bool AllowsAny() => AllowsAny(principal) || AllowsAny(StandardAcl.WildcardPrincipal);
+    internal bool AllowsAny()
+    {
+        for (var i = 0; i < PrincipalCount; i++)
+        {
+            if (AllowsAny(PrincipalAt(i)))
+                return true;
+        }
+
+        return false;
+    }
+
+    private string PrincipalAt(int index) =>
+        index switch
+        {
+            0 => principal,
+            1 => StandardAcl.WildcardPrincipal,
+            _ => groups[index - 2],
+        };
 
     private bool AllowsAny(string aclPrincipal)
     {
@@ -49,15 +82,9 @@ internal readonly struct AclEvaluator(
                 var acl = acls[i];
                 if (acl.Permission != AclPermission.Allow || !Applies(acl))
                     continue;
-                var isAllowed = false;
                 var isEveryName = pattern == AclPattern.Literal && acl.Name == StandardAcl.AnyName;
-                if (
-                    !Denies(
-                        isEveryName ? "" : acl.Name,
-                        isExact: pattern == AclPattern.Literal && !isEveryName,
-                        ref isAllowed
-                    )
-                )
+                var isExact = pattern == AclPattern.Literal && !isEveryName;
+                if (Decide(isEveryName ? "" : acl.Name, isExact) is not { Permission: AclPermission.Deny })
                     return true;
             }
         }
@@ -65,21 +92,26 @@ internal readonly struct AclEvaluator(
         return false;
     }
 
-    /// <summary>
-    /// True if an ACL denies the name. If <paramref name="isExact"/> is false, the ACL must deny every name with that
-    /// prefix.
-    /// </summary>
-    private bool Denies(string name, bool isExact, ref bool isAllowed) =>
-        Denies(principal, name, isExact, ref isAllowed)
-        || Denies(StandardAcl.WildcardPrincipal, name, isExact, ref isAllowed);
+    /// <summary>If <paramref name="isExact"/> is false, an ACL must match every name with that prefix.</summary>
+    private StandardAcl? Decide(string name, bool isExact)
+    {
+        StandardAcl? deciding = null;
+        for (var i = 0; i < PrincipalCount; i++)
+        {
+            var each = PrincipalAt(i);
+            if (
+                (isExact && DeniesAt(each, AclPattern.Literal, name, ref deciding))
+                || DeniesAt(each, AclPattern.Literal, StandardAcl.AnyName, ref deciding)
+                || DeniesByPrefix(each, name, ref deciding)
+            )
+                break;
+        }
 
-    private bool Denies(string aclPrincipal, string name, bool isExact, ref bool isAllowed) =>
-        (isExact && DeniesAt(aclPrincipal, AclPattern.Literal, name, ref isAllowed))
-        || DeniesAt(aclPrincipal, AclPattern.Literal, StandardAcl.AnyName, ref isAllowed)
-        || DeniesByPrefix(aclPrincipal, name, ref isAllowed);
+        return deciding;
+    }
 
     /// <summary>Evaluates the ACLs with exactly this pattern and name.</summary>
-    private bool DeniesAt(string aclPrincipal, AclPattern pattern, string name, ref bool isAllowed)
+    private bool DeniesAt(string aclPrincipal, AclPattern pattern, string name, ref StandardAcl? deciding)
     {
         for (
             var i = LowerBound(aclPrincipal, pattern, name);
@@ -90,8 +122,12 @@ internal readonly struct AclEvaluator(
             if (!Applies(acls[i]))
                 continue;
             if (acls[i].Permission == AclPermission.Deny)
+            {
+                deciding = acls[i];
                 return true;
-            isAllowed = true;
+            }
+
+            deciding ??= acls[i];
         }
 
         return false;
@@ -101,7 +137,7 @@ internal readonly struct AclEvaluator(
     /// Evaluates the ACLs for each prefix of the name, longest first. Prefixes sort before the name, so the nearest
     /// preceding ACL bounds the length of the next possible match.
     /// </summary>
-    private bool DeniesByPrefix(string aclPrincipal, string name, ref bool isAllowed)
+    private bool DeniesByPrefix(string aclPrincipal, string name, ref StandardAcl? deciding)
     {
         while (name.Length > 0)
         {
@@ -112,7 +148,7 @@ internal readonly struct AclEvaluator(
             var common = found.AsSpan().CommonPrefixLength(name);
             if (common == found.Length)
             {
-                if (DeniesAt(aclPrincipal, AclPattern.Prefixed, found, ref isAllowed))
+                if (DeniesAt(aclPrincipal, AclPattern.Prefixed, found, ref deciding))
                     return true;
                 common--;
             }
@@ -124,7 +160,16 @@ internal readonly struct AclEvaluator(
     }
 
     /// <summary>Returns the index of the first ACL for the name, or its insertion point.</summary>
-    private int LowerBound(string aclPrincipal, AclPattern pattern, string name)
+    private int LowerBound(string aclPrincipal, AclPattern pattern, string name) =>
+        LowerBound(acls, aclPrincipal, resource, pattern, name);
+
+    private static int LowerBound(
+        ImmutableSortedSet<StandardAcl> acls,
+        string aclPrincipal,
+        AclResource resource,
+        AclPattern pattern,
+        string name
+    )
     {
         var index = acls.IndexOf(
             new StandardAcl(aclPrincipal, resource, pattern, name, "", AclOperation.Unknown, AclPermission.Unknown)
