@@ -15,7 +15,7 @@ public sealed class S3ObjectStore : IObjectStore, IDisposable
 {
     private readonly S3Settings _settings;
     private readonly HttpClient _http;
-    private readonly S3Credentials _credentials;
+    private readonly AwsCredentialSource _credentials;
     private Session? _session;
     private bool _needsMd5;
 
@@ -23,7 +23,7 @@ public sealed class S3ObjectStore : IObjectStore, IDisposable
     public S3ObjectStore(S3Settings settings)
     {
         (_settings, _http) = (settings, StoreHttp.CreateClient(settings.Authorities));
-        _credentials = new S3Credentials(settings, _http);
+        _credentials = new(new(settings.Region, settings.Keys, settings.RoleArn, "tiering.roleArn"), _http);
     }
 
     /// <inheritdoc/>

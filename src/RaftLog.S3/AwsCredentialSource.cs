@@ -7,24 +7,24 @@ using RaftLog.Storage.Objects;
 
 namespace RaftLog.S3;
 
-/// <summary>Provides the credentials that sign a store's requests, and renews them. Thread-safe.</summary>
+/// <summary>Provides the credentials that sign requests, and renews them. Thread-safe.</summary>
 /// <remarks>
 /// The SDK's default chain finds the ambient credentials, but this class calls STS. The SDK would load its STS client
-/// by reflection, which Native AOT lacks, and would not use the store's HTTP client.
+/// by reflection, which Native AOT lacks, and would not use the caller's HTTP client.
 /// </remarks>
-internal sealed class S3Credentials
+internal sealed class AwsCredentialSource
 {
     private const string SessionName = "raftlog";
 
-    private readonly S3Settings _settings;
+    private readonly AwsIdentity _identity;
     private readonly HttpClient _http;
     private readonly ConditionalWeakTable<AWSCredentials, AWSCredentials> _replacements = [];
     private readonly AWSCredentials? _role;
 
-    internal S3Credentials(S3Settings settings, HttpClient http)
+    internal AwsCredentialSource(AwsIdentity identity, HttpClient http)
     {
-        (_settings, _http) = (settings, http);
-        _role = settings.RoleArn is { } arn ? AssumeRole(GetBaseAsync, arn, SessionName, options: null) : null;
+        (_identity, _http) = (identity, http);
+        _role = identity.RoleArn is { } arn ? AssumeRole(GetBaseAsync, arn, SessionName, options: null) : null;
     }
 
     /// <exception cref="ObjectStoreException">No credentials are available.</exception>
@@ -41,7 +41,7 @@ internal sealed class S3Credentials
                 .TrimEnd('.', ' ');
             throw StoreHttp.HandshakeFailure("STS", e)
                 ?? new ObjectStoreException(
-                    $"AWS credentials cannot be obtained: {detail}. Check the AWS_* variables, tiering.roleArn and the role's trust policy.",
+                    $"AWS credentials cannot be obtained: {detail}. Check the AWS_* variables, {_identity.RoleKey} and the role's trust policy.",
                     e
                 )
                 {
@@ -61,7 +61,7 @@ internal sealed class S3Credentials
 
     private async Task<ImmutableCredentials> GetBaseAsync()
     {
-        if (_settings.Keys?.Invoke() is var (accessKey, secretKey))
+        if (_identity.Keys?.Invoke() is var (accessKey, secretKey))
             return new ImmutableCredentials(accessKey, secretKey, token: null);
 
         // The chain returns the same instance until a profile changes.
@@ -119,7 +119,7 @@ internal sealed class S3Credentials
             caller,
             SdkConfig.Create<AmazonSecurityTokenServiceConfig>(
                 Variable("AWS_ENDPOINT_URL_STS") ?? Variable("AWS_ENDPOINT_URL"),
-                Variable("AWS_REGION") ?? _settings.Region,
+                Variable("AWS_REGION") ?? _identity.Region,
                 _http
             )
         );
