@@ -66,6 +66,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         [nameof(SaslOptions.Mechanism)] = static (o, text) => o.Mechanism = ParseEnum<SaslMechanism>(text, "mechanism"),
         [nameof(SaslOptions.Username)] = static (o, text) => o.Username = text,
         [nameof(SaslOptions.Password)] = static (o, text) => o.Password = text,
+        [nameof(SaslOptions.KerberosServiceName)] = static (o, text) => o.KerberosServiceName = text,
         [nameof(SaslOptions.AllowUnencryptedSecrets)] = static (o, text) =>
             o.AllowUnencryptedSecrets = ParseBoolean(text),
     };

@@ -17,6 +17,11 @@ public sealed class ListenerSaslOptions
     /// <see cref="ListenerSaslMechanism.OAuthBearer"/>.
     /// </summary>
     public ListenerOAuthOptions OAuth { get; set; } = new();
+
+    /// <summary>
+    /// Kerberos settings. Used only if <see cref="Mechanisms"/> contains <see cref="ListenerSaslMechanism.Gssapi"/>.
+    /// </summary>
+    public ListenerKerberosOptions Kerberos { get; set; } = new();
 }
 
 /// <summary>A SASL authentication mechanism.</summary>
@@ -33,4 +38,10 @@ public enum ListenerSaslMechanism
 
     /// <summary>OAUTHBEARER: a signed token from a trusted issuer.</summary>
     OAuthBearer,
+
+    /// <summary>GSSAPI: a Kerberos ticket.</summary>
+    Gssapi,
+
+    /// <summary>AWS_MSK_IAM: a request signed with AWS credentials. Only for a mirror's source.</summary>
+    AwsMskIam,
 }

@@ -60,10 +60,10 @@ public sealed class MirrorSourceSaslOptions
     /// <summary>The mechanism.</summary>
     public ListenerSaslMechanism Mechanism { get; set; } = ListenerSaslMechanism.ScramSha512;
 
-    /// <summary>The user name, or the OAuth client id.</summary>
+    /// <summary>The user name, the OAuth client id, or the AWS access key id.</summary>
     public string? Username { get; set; }
 
-    /// <summary>A file with the password, or with the OAuth client secret.</summary>
+    /// <summary>A file with the password, the OAuth client secret, or the AWS secret key.</summary>
     public string? PasswordFile { get; set; }
 
     /// <summary>The issuer's token endpoint, for <see cref="ListenerSaslMechanism.OAuthBearer"/>.</summary>
@@ -71,4 +71,13 @@ public sealed class MirrorSourceSaslOptions
 
     /// <summary>The OAuth scopes to request, separated by spaces.</summary>
     public string? Scope { get; set; }
+
+    /// <summary>The source's service name, for <see cref="ListenerSaslMechanism.Gssapi"/>; null for kafka.</summary>
+    public string? KerberosServiceName { get; set; }
+
+    /// <summary>The source's AWS region, for <see cref="ListenerSaslMechanism.AwsMskIam"/>.</summary>
+    public string? Region { get; set; }
+
+    /// <summary>The IAM role to assume, for <see cref="ListenerSaslMechanism.AwsMskIam"/>; null for none.</summary>
+    public string? RoleArn { get; set; }
 }

@@ -46,7 +46,10 @@ internal static class AuthenticationChecks
         }
 
         for (var i = 0; i < options.Listeners.Count; i++)
+        {
             AddTokenErrors(options.Listeners[i], $"listeners.{i}.sasl", errors);
+            KerberosKeys.AddErrors(options.Listeners[i].Sasl, $"listeners.{i}.sasl", errors);
+        }
 
         var (name, password, file) = (
             options.Security.Administrator.Name,

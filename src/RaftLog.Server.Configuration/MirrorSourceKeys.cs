@@ -1,6 +1,7 @@
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authentication;
 using static RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.MirrorSourceOptions>;
+using KeyUse = (string Key, string? Value, bool IsUsed, bool IsRequired, string Reason);
 using Registry = RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.MirrorSourceRegistryOptions>;
 using Sasl = RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.MirrorSourceSaslOptions>;
 using Tls = RaftLog.Server.Configuration.Keys<RaftLog.Server.Configuration.MirrorSourceTlsOptions>;
@@ -11,6 +12,10 @@ namespace RaftLog.Server.Configuration;
 internal static class MirrorSourceKeys
 {
     internal const string Name = "mirrorSources";
+
+    private static readonly Text AwsRegion = new("an AWS region, such as eu-west-1", static text =>
+        text.Length > 0 && text.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-')
+    );
 
     internal static ListKey<BrokerOptions, MirrorSourceOptions> Section() =>
         new(
@@ -67,21 +72,17 @@ internal static class MirrorSourceKeys
             );
         foreach (var (index, source) in options.MirrorSources.Index())
         {
-            var (path, tls, sasl) = ($"{Name}.{index}", source.Tls, source.Sasl);
+            var (path, tls) = ($"{Name}.{index}", source.Tls);
             var first = options.MirrorSources.FindIndex(each => each.Name == source.Name);
             if (first < index && errors.IsValid($"{path}.name"))
                 errors.Add($"{path}.name", $"'{source.Name}' is already the name of {Name}.{first}");
             var security = $"{path}.security is {ListenerKeys.Security.Format(source.Security)}";
-            var (usesTls, usesSasl) = (source.Security.IsEncrypted(), source.Security.UsesSasl());
-            var usesTokens = usesSasl && sasl.Mechanism == ListenerSaslMechanism.OAuthBearer;
-            var mechanism = usesSasl
-                ? $"{path}.sasl.mechanism is {SecurityKeys.Mechanism.Format(sasl.Mechanism)}"
-                : security;
+            var usesTls = source.Security.IsEncrypted();
             var (registry, usesRegistry) = (source.SchemaRegistry, source.SchemaRegistry.Url is not null);
             var url = $"{path}.schemaRegistry.url is {(usesRegistry ? "set" : "not set")}";
             var usesPassword = usesRegistry && registry.Username is not null;
             var user = $"{path}.schemaRegistry.username is {(usesPassword ? "set" : "not set")}";
-            ReadOnlySpan<(string Key, string? Value, bool IsUsed, bool IsRequired, string Reason)> keys =
+            KeyUse[] keys =
             [
                 ("tls.ca", tls.Ca, usesTls, false, security),
                 (
@@ -92,10 +93,7 @@ internal static class MirrorSourceKeys
                     usesTls ? $"{path}.tls.key is set" : security
                 ),
                 ("tls.key", tls.Key, usesTls, false, security),
-                ("sasl.username", sasl.Username, usesSasl, true, security),
-                ("sasl.passwordFile", sasl.PasswordFile, usesSasl, true, security),
-                ("sasl.tokenUrl", sasl.TokenUrl, usesTokens, true, mechanism),
-                ("sasl.scope", sasl.Scope, usesTokens, false, mechanism),
+                .. SaslUsesOf(source, path, security),
                 ("schemaRegistry.ca", registry.Ca, usesRegistry, false, url),
                 ("schemaRegistry.username", registry.Username, usesRegistry, false, url),
                 ("schemaRegistry.passwordFile", registry.PasswordFile, usesPassword, true, usesRegistry ? user : url),
@@ -108,6 +106,41 @@ internal static class MirrorSourceKeys
                     errors.Add($"{path}.{key}", $"has no effect, because {reason}");
             }
         }
+    }
+
+    private static KeyUse[] SaslUsesOf(MirrorSourceOptions source, string path, string security)
+    {
+        var sasl = source.Sasl;
+        ListenerSaslMechanism? used = source.Security.UsesSasl() ? sasl.Mechanism : null;
+        var mechanism = used is null
+            ? security
+            : $"{path}.sasl.mechanism is {SecurityKeys.SourceMechanism.Format(sasl.Mechanism)}";
+        var (usesTokens, usesIam) = (
+            used is ListenerSaslMechanism.OAuthBearer,
+            used is ListenerSaslMechanism.AwsMskIam
+        );
+        var usesPassword = used is not (null or ListenerSaslMechanism.Gssapi);
+        var needsPassword = !usesIam || (sasl.Username ?? sasl.PasswordFile) is not null;
+        var password =
+            usesIam ? "static AWS keys need both sasl.username and sasl.passwordFile"
+            : usesPassword ? security
+            : mechanism;
+        return
+        [
+            ("sasl.username", sasl.Username, usesPassword, needsPassword, password),
+            ("sasl.passwordFile", sasl.PasswordFile, usesPassword, needsPassword, password),
+            ("sasl.tokenUrl", sasl.TokenUrl, usesTokens, true, mechanism),
+            ("sasl.scope", sasl.Scope, usesTokens, false, mechanism),
+            (
+                "sasl.kerberosServiceName",
+                sasl.KerberosServiceName,
+                used is ListenerSaslMechanism.Gssapi,
+                false,
+                mechanism
+            ),
+            ("sasl.region", sasl.Region, usesIam, true, mechanism),
+            ("sasl.roleArn", sasl.RoleArn, usesIam, false, mechanism),
+        ];
     }
 
     private static SectionKey<MirrorSourceOptions, MirrorSourceTlsOptions> TlsSection() =>
@@ -178,23 +211,23 @@ internal static class MirrorSourceKeys
             "For `saslTls` and `saslPlaintext`.",
             Sasl.Key(
                 "mechanism",
-                SecurityKeys.Mechanism,
+                SecurityKeys.SourceMechanism,
                 o => o.Mechanism,
                 (o, v) => o.Mechanism = v,
-                "The SASL mechanism."
+                "The SASL mechanism. `GSSAPI` uses the keytab that the variable `KRB5_CLIENT_KTNAME` names."
             ),
             Sasl.TextKey(
                 "username",
                 "a name",
                 o => o.Username,
                 (o, v) => o.Username = v,
-                "The user at the source, or the client id with `OAUTHBEARER`."
+                "The user at the source, the client id with `OAUTHBEARER`, or an access key id with `AWS_MSK_IAM`. There, null selects the AWS SDK's default credentials."
             ),
             Sasl.FileKey(
                 "passwordFile",
                 o => o.PasswordFile,
                 (o, v) => o.PasswordFile = v,
-                "A file with the password, or with the client secret. A change takes effect within seconds."
+                "A file with the password, the client secret or the secret access key. A change takes effect within seconds."
             ),
             Sasl.Key(
                 "tokenUrl",
@@ -214,6 +247,27 @@ internal static class MirrorSourceKeys
                 o => o.Scope,
                 (o, v) => o.Scope = v,
                 "The OAuth scopes to request, separated by spaces."
+            ),
+            Sasl.Key(
+                "kerberosServiceName",
+                new OptionalText(KerberosKeys.ServiceName),
+                o => o.KerberosServiceName,
+                (o, v) => o.KerberosServiceName = v,
+                "The source's service name, for `GSSAPI`. Null means `kafka`."
+            ),
+            Sasl.Key(
+                "region",
+                new OptionalText(AwsRegion),
+                o => o.Region,
+                (o, v) => o.Region = v,
+                "The region of the MSK cluster, for `AWS_MSK_IAM`."
+            ),
+            Sasl.TextKey(
+                "roleArn",
+                "an ARN",
+                o => o.RoleArn,
+                (o, v) => o.RoleArn = v,
+                "An IAM role to assume, for `AWS_MSK_IAM`."
             )
         );
 }

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using RaftLog.Primitives;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authentication;
+using RaftLog.Server.Security.Kerberos;
 using RaftLog.Server.Security.Tls;
 
 namespace RaftLog.Server.Configuration;
@@ -102,6 +103,12 @@ internal static class SecretFileChecks
             .Append((options.Admin.OAuth, Section: AdminChecks.OAuth));
         foreach (var (oauth, section) in issuers.Where(static issuer => issuer.OAuth.JwksFile is not null))
             yield return () => OAuthTokenValidator.Open(oauth, section, time, logger);
+
+        foreach (var (index, listener) in options.Listeners.Index())
+        {
+            if (listener.Sasl.Kerberos is { Keytab: not null } kerberos)
+                yield return () => KerberosService.Open(kerberos, $"listeners.{index}.sasl.kerberos");
+        }
 
         foreach (var (index, source) in options.MirrorSources.Index())
         {

@@ -5,15 +5,24 @@ namespace RaftLog.Server.Configuration;
 /// <summary>The configuration keys for authentication and authorization.</summary>
 internal static class SecurityKeys
 {
-    internal static readonly OneOf<ListenerSaslMechanism> Mechanism = new(
+    private static readonly (string, ListenerSaslMechanism)[] ListenerMechanisms =
+    [
         ("PLAIN", ListenerSaslMechanism.Plain),
         ("SCRAM-SHA-256", ListenerSaslMechanism.ScramSha256),
         ("SCRAM-SHA-512", ListenerSaslMechanism.ScramSha512),
-        ("OAUTHBEARER", ListenerSaslMechanism.OAuthBearer)
-    )
+        ("OAUTHBEARER", ListenerSaslMechanism.OAuthBearer),
+        ("GSSAPI", ListenerSaslMechanism.Gssapi),
+    ];
+
+    internal static readonly OneOf<ListenerSaslMechanism> Mechanism = new(ListenerMechanisms)
     {
-        NotSupported = ["GSSAPI"],
+        NotSupported = ["AWS_MSK_IAM"],
     };
+
+    internal static readonly OneOf<ListenerSaslMechanism> SourceMechanism = new([
+        .. ListenerMechanisms,
+        ("AWS_MSK_IAM", ListenerSaslMechanism.AwsMskIam),
+    ]);
 
     internal static SectionKey<BrokerOptions, SecurityOptions> Section() =>
         new(
@@ -113,7 +122,8 @@ internal static class SecurityKeys
             OAuth<ListenerSaslOptions>(
                 o => o.OAuth,
                 "Which tokens (JWT) are accepted with `OAUTHBEARER`. The issuer and an audience are required then. Without `jwksFile` and `jwksUrl`, OpenID Connect discovery at the issuer finds the keys."
-            )
+            ),
+            KerberosKeys.Section()
         );
 
     internal static SectionKey<TOwner, ListenerOAuthOptions> OAuth<TOwner>(
@@ -199,15 +209,7 @@ internal static class SecurityKeys
                 (o, v) => o.JwksTokenFile = v,
                 "A file with a bearer token for the discovery and JWKS requests, which Kubernetes' own issuer requires. It is read for each request."
             ),
-            ClaimKey("nameClaim", o => o.NameClaim, (o, v) => o.NameClaim = v, "The claim that holds the user's name."),
-            new ValueKey<ListenerOAuthOptions, TimeSpan>(
-                "clockSkew",
-                new Duration(TimeSpan.Zero, TimeSpan.FromMinutes(10)),
-                o => o.ClockSkew,
-                (o, v) => o.ClockSkew = v,
-                "The tolerated clock skew between the issuer and the broker."
-            )
-        );
+        ];
 
     private static ValueKey<ListenerOAuthOptions, string> ClaimKey(
         string name,

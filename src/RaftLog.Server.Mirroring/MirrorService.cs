@@ -49,12 +49,12 @@ internal sealed class MirrorService : IAsyncDisposable
         foreach (var (index, configured) in sources.Index())
         {
             var path = $"{MirrorSourceKeys.Name}.{index}";
-            var (options, watch) = SourceClientOptions.Of(configured, path, services);
+            var (options, renewals) = SourceClientOptions.Of(configured, path, services);
             var password = SecretFileChecks.OpenRegistryFiles(configured, path, services.Logger);
             var schemas = configured.SchemaRegistry.Url is null
                 ? null
                 : new SchemaFollower(configured.Name, configured.SchemaRegistry, password, services);
-            var source = _sources[configured.Name] = new SourceCluster(configured.Name, options, watch);
+            var source = _sources[configured.Name] = new SourceCluster(configured.Name, options, renewals);
             _copiers[source.Name] = new SourceCopier(source, memory, services);
             _controllers[source.Name] = new SourceController(source, schemas, _calls, _offsets, services);
         }

@@ -101,6 +101,8 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
             Mechanism = mechanism,
             AllowUnencryptedSecrets = settings.IsEnabled(Options.AllowUnencryptedSecrets),
         };
+        if (mechanism == SaslMechanism.Gssapi)
+            return sasl with { KerberosServiceName = settings[Options.SaslKerberosServiceName] };
         if (mechanism == SaslMechanism.OAuthBearer)
         {
             var token = ReadSecret(Options.SaslTokenFile) ?? throw MissingSecretError("token", Options.SaslTokenFile);

@@ -72,7 +72,16 @@ internal sealed class ConnectionOptions
 
     internal Setting SaslMechanism { get; } =
         new(
-            Values.Text("--sasl-mechanism", "NAME", "SCRAM-SHA-512 (the default), SCRAM-SHA-256, PLAIN or OAUTHBEARER.")
+            Values.Text(
+                "--sasl-mechanism",
+                "NAME",
+                "SCRAM-SHA-512 (the default), SCRAM-SHA-256, PLAIN, OAUTHBEARER, or GSSAPI with your Kerberos ticket."
+            )
+        );
+
+    internal Setting SaslKerberosServiceName { get; } =
+        new(
+            Values.Text("--sasl-kerberos-service-name", "NAME", "The brokers' service name for GSSAPI. Default: kafka.")
         );
 
     internal Setting SaslTokenFile { get; } =
@@ -99,6 +108,7 @@ internal sealed class ConnectionOptions
             SaslPasswordFile,
             SaslMechanism,
             SaslTokenFile,
+            SaslKerberosServiceName,
             AllowUnencryptedSecrets,
         ];
 

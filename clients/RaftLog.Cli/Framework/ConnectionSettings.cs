@@ -17,6 +17,7 @@ internal sealed class ConnectionSettings
         ["SCRAM-SHA-256"] = SaslMechanism.ScramSha256,
         ["PLAIN"] = SaslMechanism.Plain,
         ["OAUTHBEARER"] = SaslMechanism.OAuthBearer,
+        ["GSSAPI"] = SaslMechanism.Gssapi,
     };
 
     private readonly OrderedDictionary<Setting, (string Value, string Source)> _values = [];
@@ -87,6 +88,7 @@ internal sealed class ConnectionSettings
         this[_options.SaslMechanism] is { } name ? Mechanisms[name]
         : this[_options.SaslUser] is not null ? SaslMechanism.ScramSha512
         : this[_options.SaslTokenFile] is not null ? SaslMechanism.OAuthBearer
+        : this[_options.SaslKerberosServiceName] is not null ? SaslMechanism.Gssapi
         : null;
 
     /// <summary>The setting's value, or null if unset. Paths are absolute.</summary>
@@ -185,7 +187,10 @@ internal sealed class ConnectionSettings
 
         if (this[_options.TlsKey] is not null && this[_options.TlsCert] is null)
             throw InvalidSettingsError("--tls-key requires --tls-cert.");
-        if (Mechanism is not (null or SaslMechanism.OAuthBearer) && this[_options.SaslUser] is null)
+        if (
+            Mechanism is not (null or SaslMechanism.OAuthBearer or SaslMechanism.Gssapi)
+            && this[_options.SaslUser] is null
+        )
             throw InvalidSettingsError("This --sasl-mechanism requires --sasl-user.");
         if (
             Mechanism is SaslMechanism.Plain or SaslMechanism.OAuthBearer

@@ -9,8 +9,8 @@ chmod 755 "$root"
 
 # env is the entry point. Health checks and the preStop hook of docs/deploy/kubernetes.yaml need the others.
 programs=(/bin/sh /usr/bin/env /bin/sleep /usr/bin/timeout /usr/bin/curl)
-# ldd finds neither: .NET loads libssl dynamically, and the programs above do not link libm.
-mapfile -t libraries < <(/sbin/ldconfig -p | awk '$1 == "libssl.so.3" || $1 == "libm.so.6" { if (!seen[$1]++) print $NF }')
+# ldd may find none of these: libssl and Kerberos are loaded dynamically, and the programs above do not link libm.
+mapfile -t libraries < <(/sbin/ldconfig -p | awk '$1 == "libssl.so.3" || $1 == "libgssapi_krb5.so.2" || $1 == "libm.so.6" { if (!seen[$1]++) print $NF }')
 files=$(ldd "${programs[@]}" "${libraries[@]}" | grep -oE '/[^ :]+' | sort -u)
 
 # Image scanners read package versions from status.d.
@@ -35,7 +35,7 @@ install -m 644 -t "$root/usr/share/doc/raftlog" "$2"
 printf '%s\n' root:x:0:0::/:/bin/sh raftlog:x:1000:1000::/var/lib/raftlog:/bin/sh >"$root/etc/passwd"
 printf '%s\n' root:x:0: raftlog:x:1000: >"$root/etc/group"
 echo "hosts: files dns" >"$root/etc/nsswitch.conf"
-install -d -m 1777 "$root/tmp"
+install -d -m 1777 "$root/tmp" "$root/var/tmp"
 tar=(tar -C "$root" --sort=name --mtime="@${SOURCE_DATE_EPOCH:-0}" --numeric-owner -f "$1")
 "${tar[@]}" --owner=0 --group=0 --create .
 

@@ -20,4 +20,10 @@ public enum SaslMechanism
     /// <see cref="SaslOptions.AllowUnencryptedSecrets"/>.
     /// </summary>
     OAuthBearer,
+
+    /// <summary>
+    /// GSSAPI, with the process's Kerberos credentials: those of its Windows account, its ticket cache, or the keytab
+    /// that <c>KRB5_CLIENT_KTNAME</c> names.
+    /// </summary>
+    Gssapi,
 }

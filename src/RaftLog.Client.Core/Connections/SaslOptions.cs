@@ -6,7 +6,7 @@ public sealed record SaslOptions
     /// <summary>The mechanism, which must be enabled on the broker.</summary>
     public SaslMechanism Mechanism { get; set; }
 
-    /// <summary>The user name. Not used with <see cref="SaslMechanism.OAuthBearer"/>.</summary>
+    /// <summary>The user name, for PLAIN and SCRAM.</summary>
     public string? Username { get; set; }
 
     /// <summary>The user's password.</summary>
@@ -24,6 +24,9 @@ public sealed record SaslOptions
     /// <see cref="TokenProvider"/>.
     /// </summary>
     public OidcOptions? Oidc { get; set; }
+
+    /// <summary>The brokers' service name for <see cref="SaslMechanism.Gssapi"/>; null for <c>kafka</c>.</summary>
+    public string? KerberosServiceName { get; set; }
 
     /// <summary>SASL extensions to send with the token, by name (KIP-342).</summary>
     public IDictionary<string, string> Extensions { get; init; } = new Dictionary<string, string>();
@@ -80,6 +83,16 @@ public sealed record SaslOptions
                 $"Sasl.Oidc is set, but Sasl.Mechanism is {Mechanism}: set it to OAuthBearer.",
                 nameof(Mechanism)
             );
+        if (Mechanism == SaslMechanism.Gssapi)
+        {
+            if ((Username ?? Password) is not null)
+                throw new ArgumentException(
+                    "Sasl.Mechanism is Gssapi, which uses the process's Kerberos credentials: remove Sasl.Username and Sasl.Password.",
+                    nameof(Username)
+                );
+            return;
+        }
+
         if (string.IsNullOrEmpty(Username) || Username.Contains('\0'))
             throw new ArgumentException(
                 $"Sasl.Mechanism is {Mechanism}, so Sasl.Username must be set.",

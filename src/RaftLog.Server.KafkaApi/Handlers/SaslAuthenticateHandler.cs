@@ -59,6 +59,8 @@ internal sealed class SaslAuthenticateHandler(ILogger logger)
         // raw token, which cannot carry an error. The response below is then dropped.
         if (response.IsTemporary || (context.IsRawToken && response.Error != ErrorCode.None))
             context.CloseConnection();
+        else if (context.IsRawToken && response.HasNoToken)
+            context.CompleteWithoutResponse();
         return new SaslAuthenticateResponse
         {
             ErrorCode = response.Error,

@@ -1,6 +1,9 @@
 using RaftLog.Client;
+using RaftLog.Client.Connections;
+using RaftLog.S3;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security;
+using RaftLog.Storage.Objects;
 
 namespace RaftLog.Server.Mirroring.Sources;
 
@@ -14,9 +17,9 @@ internal static class SourceClientOptions
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
 
     /// <param name="path">The item's key, for errors.</param>
-    /// <returns>The options, and the watch that keeps their password current until it is disposed.</returns>
+    /// <returns>The options, and the parts that keep their credentials current until they are disposed.</returns>
     /// <exception cref="BrokerStartException">A file cannot be read.</exception>
-    internal static (RaftLogClientOptions Options, IDisposable? Watch) Of(
+    internal static (RaftLogClientOptions Options, List<IDisposable> Renewals) Of(
         MirrorSourceOptions source,
         string path,
         MirrorServices services
@@ -41,16 +44,46 @@ internal static class SourceClientOptions
                 }
                 : null,
         };
-        if (secret is null)
-            return (options, null);
+        if (!source.Security.UsesSasl())
+            return (options, []);
         var credentials = options.Sasl = SaslOf(sasl);
+        List<IDisposable> renewals = [];
+        if (sasl.Mechanism == ListenerSaslMechanism.AwsMskIam)
+        {
+            // Validation guarantees the region, and the user name if there is a secret.
+            Func<(string, string)>? keys = secret is null ? null : () => (sasl.Username!, secret.Value);
+            var signer = new MskTokenSigner(
+                new(sasl.Region!, keys, sasl.RoleArn, $"{path}.sasl.roleArn"),
+                services.Calendar
+            );
+            credentials.TokenProvider = ct => SignAsync(signer, ct);
+            renewals.Add(signer);
+        }
+
         SetSecret();
-        return (options, secret.Watch(services.Time, SetSecret));
+        if (secret is not null)
+            renewals.Add(secret.Watch(services.Time, SetSecret));
+        return (options, renewals);
 
         void SetSecret()
         {
-            credentials.Password = secret.Value;
-            credentials.Oidc?.ClientSecret = secret.Value;
+            credentials.Password = secret?.Value;
+            credentials.Oidc?.ClientSecret = secret?.Value;
+        }
+    }
+
+    private static async ValueTask<string> SignAsync(MskTokenSigner signer, CancellationToken ct)
+    {
+        try
+        {
+            return await signer.SignAsync(ct);
+        }
+        catch (ObjectStoreException e)
+        {
+            throw new CallFailedException(
+                new Problem(ErrorCode.NetworkException, Detail: e.Message),
+                mayHaveArrived: false
+            );
         }
     }
 
@@ -62,9 +95,11 @@ internal static class SourceClientOptions
                 ListenerSaslMechanism.Plain => SaslMechanism.Plain,
                 ListenerSaslMechanism.ScramSha256 => SaslMechanism.ScramSha256,
                 ListenerSaslMechanism.ScramSha512 => SaslMechanism.ScramSha512,
+                ListenerSaslMechanism.Gssapi => SaslMechanism.Gssapi,
                 _ => SaslMechanism.OAuthBearer,
             },
             Username = sasl.Username,
+            KerberosServiceName = sasl.KerberosServiceName,
             // The operator has chosen between saslTls and saslPlaintext.
             AllowUnencryptedSecrets = true,
             Oidc = sasl.TokenUrl is { } url

@@ -18,11 +18,11 @@ internal sealed class SourceCluster : IAsyncDisposable
 
     private readonly ClientCore _client;
     private readonly AdminCalls _calls;
-    private readonly IDisposable? _passwordWatch;
+    private readonly List<IDisposable> _renewals;
 
-    internal SourceCluster(string name, RaftLogClientOptions options, IDisposable? passwordWatch)
+    internal SourceCluster(string name, RaftLogClientOptions options, List<IDisposable> renewals)
     {
-        (Name, _client, _passwordWatch) = (name, new ClientCore(options, new PayloadPool()), passwordWatch);
+        (Name, _client, _renewals) = (name, new ClientCore(options, new PayloadPool()), renewals);
         _calls = new AdminCalls(_client);
         Leaders = new SourceLeaders(_client);
     }
@@ -271,7 +271,7 @@ internal sealed class SourceCluster : IAsyncDisposable
 
     public ValueTask DisposeAsync()
     {
-        _passwordWatch?.Dispose();
+        _renewals.ForEach(static each => each.Dispose());
         Leaders.Dispose();
         return _client.DisposeAsync();
     }

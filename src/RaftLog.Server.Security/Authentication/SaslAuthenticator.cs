@@ -100,7 +100,7 @@ internal sealed class SaslAuthenticator(
                         $"SASL mechanism '{mechanism}' requested by client is not supported for re-authentication of mechanism '{_mechanism}'"
                     )
                 )
-                : SaslMechanisms.Begin(mechanism, services.Users, settings.Tokens, QueuePasswordCheckAsync);
+                : SaslMechanisms.Begin(mechanism, services.Users, settings, QueuePasswordCheckAsync);
         (_mechanism, _hasWaited, _hasFailed) = (mechanism, false, false);
         _state = version == 0 ? State.RawTokens : State.Tokens;
         return default;
@@ -158,6 +158,7 @@ internal sealed class SaslAuthenticator(
         return new(ErrorCode.None, null, step.Token, false)
         {
             SessionLifetimeMs = (long)(_lifetime?.TotalMilliseconds ?? 0),
+            HasNoToken = step.HasNoToken,
         };
     }
 
@@ -235,6 +236,9 @@ internal sealed record SaslTokenResponse(ErrorCode Error, string? Message, byte[
 {
     /// <summary>The milliseconds until the client must re-authenticate; 0 for never.</summary>
     internal long SessionLifetimeMs { get; init; }
+
+    /// <inheritdoc cref="SaslStep.HasNoToken"/>
+    internal bool HasNoToken { get; init; }
 
     /// <summary>True to disconnect without a response. Clients retry after that, but not after an error.</summary>
     internal bool IsTemporary { get; init; }

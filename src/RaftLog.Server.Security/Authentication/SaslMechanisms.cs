@@ -10,6 +10,7 @@ internal static class SaslMechanisms
     internal const string ScramSha256 = "SCRAM-SHA-256";
     internal const string ScramSha512 = "SCRAM-SHA-512";
     internal const string OAuthBearer = "OAUTHBEARER";
+    internal const string Gssapi = "GSSAPI";
 
     internal static string NameOf(ListenerSaslMechanism mechanism) =>
         mechanism switch
@@ -18,18 +19,19 @@ internal static class SaslMechanisms
             ListenerSaslMechanism.ScramSha256 => ScramSha256,
             ListenerSaslMechanism.ScramSha512 => ScramSha512,
             ListenerSaslMechanism.OAuthBearer => OAuthBearer,
+            ListenerSaslMechanism.Gssapi => Gssapi,
             _ => throw new ArgumentOutOfRangeException(nameof(mechanism)),
         };
 
     /// <summary>Begins an exchange of a mechanism that a listener offers.</summary>
     /// <param name="mechanism">The mechanism's name.</param>
     /// <param name="users">The user credentials.</param>
-    /// <param name="tokens">The OAuth token validator; null for a listener without OAUTHBEARER.</param>
+    /// <param name="settings">The listener's settings.</param>
     /// <param name="queueCheckAsync">Schedules CPU-intensive checks.</param>
     internal static ISaslExchange Begin(
         string mechanism,
         UserDirectory users,
-        OAuthTokenValidator? tokens,
+        SaslListenerSettings settings,
         Func<Func<SaslStep>, Task<SaslStep>> queueCheckAsync
     ) =>
         mechanism switch
@@ -37,7 +39,8 @@ internal static class SaslMechanisms
             Plain => new PlainExchange(users, queueCheckAsync),
             ScramSha256 => new ScramExchange(users, ScramMechanism.Sha256),
             ScramSha512 => new ScramExchange(users, ScramMechanism.Sha512),
-            OAuthBearer when tokens is not null => new OAuthBearerExchange(tokens),
+            OAuthBearer when settings.Tokens is { } tokens => new OAuthBearerExchange(tokens),
+            Gssapi when settings.Kerberos is { } service => new GssapiExchange(service, queueCheckAsync),
             _ => throw new ArgumentOutOfRangeException(nameof(mechanism)),
         };
 }

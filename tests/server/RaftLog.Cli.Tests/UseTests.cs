@@ -24,7 +24,7 @@ public class UseTests(LiveCluster live)
         "topic list -b http://node1:9092",
         "bootstrap-servers (from --bootstrap-servers) must be a list of addresses such as localhost:9092"
     )]
-    [InlineData("topic list --sasl-mechanism gssapi", "must be one of SCRAM-SHA-512")]
+    [InlineData("topic list --sasl-mechanism ntlm", "must be one of SCRAM-SHA-512")]
     [InlineData("topic list --sasl-mechanism plain --sasl-user a", "add --tls")]
     [InlineData("topic list --sasl-user a", "set RAFTLOG_SASL_PASSWORD")]
     [InlineData("topic list --sasl-user a --sasl-password-file nowhere", "File not found. Its name is omitted")]

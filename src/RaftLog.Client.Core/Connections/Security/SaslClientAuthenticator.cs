@@ -21,7 +21,9 @@ internal static class SaslClientAuthenticator
     {
         var timeout = services.Options.RequestTimeout;
         // Sasl is not null: the callers have checked it.
-        var conversation = CreateConversation(services.Options.Sasl!, services);
+        var conversation = CreateConversation(services.Options.Sasl!, services, connection.Address.Host);
+        using var disposable = conversation as IDisposable;
+        var remedy = conversation is GssapiConversation ? GssapiConversation.Remedy : Remedy;
         await HandshakeAsync(connection, conversation.Mechanism, timeout, ct).ConfigureAwait(false);
         var lifetimeMs = 0L;
         try
@@ -43,7 +45,7 @@ internal static class SaslClientAuthenticator
                 if (body.ErrorCode != ErrorCode.None)
                 {
                     if (conversation is not BearerConversation { Token: { } rejected })
-                        throw Rejected(connection, body.ErrorCode, body.ErrorMessage);
+                        throw Failure(connection, body.ErrorCode, body.ErrorMessage, remedy);
                     services.Tokens?.Reject(rejected);
                     var detail = $"The broker rejected the token: {body.ErrorMessage ?? "no reason was given"}";
                     throw Failure(connection, body.ErrorCode, detail, ErrorRemedies.RejectedToken);
@@ -55,13 +57,17 @@ internal static class SaslClientAuthenticator
         }
         catch (SaslException e)
         {
-            throw Rejected(connection, ErrorCode.SaslAuthenticationFailed, e.Message);
+            throw Failure(connection, ErrorCode.SaslAuthenticationFailed, e.Message, remedy);
         }
 
         return lifetimeMs > 0 ? TimeSpan.FromMilliseconds(Math.Min(lifetimeMs, int.MaxValue)) : null;
     }
 
-    private static ISaslConversation CreateConversation(SaslOptions options, ConnectionServices services) =>
+    private static ISaslConversation CreateConversation(
+        SaslOptions options,
+        ConnectionServices services,
+        string host
+    ) =>
         options.Mechanism switch
         {
             // Validation guarantees that each mechanism's options are set.
@@ -70,6 +76,7 @@ internal static class SaslClientAuthenticator
                 services.Tokens is { } tokens ? tokens.GetAsync : options.TokenProvider!,
                 options.Extensions
             ),
+            SaslMechanism.Gssapi => new GssapiConversation($"{options.KerberosServiceName ?? "kafka"}/{host}"),
             SaslMechanism.ScramSha256 => new ScramConversation(
                 "SCRAM-SHA-256",
                 HashAlgorithmName.SHA256,
@@ -112,7 +119,7 @@ internal static class SaslClientAuthenticator
         if (body.ErrorCode == ErrorCode.IllegalSaslState)
             throw Failure(connection, body.ErrorCode, NoSasl, UsePort);
         var offered = body.Mechanisms.Count == 0 ? "" : $" Enabled mechanisms: {string.Join(", ", body.Mechanisms)}.";
-        throw Rejected(connection, body.ErrorCode, $"The listener does not accept {mechanism}.{offered}");
+        throw Failure(connection, body.ErrorCode, $"The listener does not accept {mechanism}.{offered}", Remedy);
     }
 
     private static async Task<byte[]?> BeginAsync(
@@ -143,16 +150,15 @@ internal static class SaslClientAuthenticator
         catch (Exception e) when (e is not SaslException && !ct.IsCancellationRequested)
         {
             // Thrown by application code. Do not quote its message, which may contain a secret.
+            var noResponse = (conversation as GssapiConversation)?.NoResponseMessage
+                ?? services.Tokens?.NoResponseMessage;
             var detail = limit.IsCancellationRequested
-                ? $"{services.Tokens?.NoResponseMessage ?? "Sasl.TokenProvider returned no token"} within {options.ConnectTimeout.TotalSeconds} s."
+                ? $"{noResponse ?? "Sasl.TokenProvider returned no token"} within {options.ConnectTimeout.TotalSeconds} s."
                 : $"Sasl.TokenProvider failed with {e.GetType().Name}.";
             var problem = new Problem(ErrorCode.NetworkException, connection.Address.ToString(), detail, e);
             throw new CallFailedException(problem, mayHaveArrived: false);
         }
     }
-
-    private static CallFailedException Rejected(BrokerConnection connection, ErrorCode code, string? detail) =>
-        Failure(connection, code, detail, Remedy);
 
     private static CallFailedException Failure(
         BrokerConnection connection,

@@ -98,7 +98,7 @@ public sealed class ClientTests
                 "RaftLog:BootstrapServer: unknown key. Did you mean BootstrapServers?",
                 "RaftLog:Colour: unknown key. Valid keys: ClientId, ClientRack, ConnectTimeout, ConnectionIdleMax, TcpKeepAlive, RequestTimeout, CallTimeout, RetryBackoff, RetryBackoffMax, MetadataAgeMax, MemoryBytesMax, BootstrapServers, Tls, Sasl.",
                 "RaftLog:RequestTimeout: '30' is not a time span. Write [days.]hours:minutes:seconds, as in 00:00:30.",
-                "RaftLog:Sasl:Mechanism: 'Scram' is not a valid mechanism. Write one of ScramSha512, ScramSha256, Plain, OAuthBearer.",
+                "RaftLog:Sasl:Mechanism: 'Scram' is not a valid mechanism. Write one of ScramSha512, ScramSha256, Plain, OAuthBearer, Gssapi.",
                 "RaftLog:Tls:Enabled: 'yes' is neither true nor false.",
             ],
             rejection.Failures.Order()
@@ -133,7 +133,7 @@ public sealed class ClientTests
     )]
     [InlineData(
         """{ "Sasl": { "Mechanism": 2 } }""",
-        "RaftLog:Sasl:Mechanism: '2' is not a valid mechanism. Write one of ScramSha512, ScramSha256, Plain, OAuthBearer."
+        "RaftLog:Sasl:Mechanism: '2' is not a valid mechanism. Write one of ScramSha512, ScramSha256, Plain, OAuthBearer, Gssapi."
     )]
     [InlineData("""{ "ClientId": null }""", "RaftLog:ClientId: has no value. Write one, or leave the key out.")]
     [InlineData("""{ "ClientId": "" }""", "RaftLog:ClientId: has no value. Write one, or leave the key out.")]

@@ -53,7 +53,7 @@ public sealed class AuthenticationConfigurationTests : IDisposable
     )]
     [InlineData("    sasl: { mechanisms: [PLAIN, plain] }", "listeners.0.sasl.mechanisms: contains a duplicate")]
     [InlineData("    sasl: { mechanisms: SCRAM-SHA-521 }", "did you mean 'SCRAM-SHA-512'?")]
-    [InlineData("    sasl: { mechanisms: GSSAPI }", "'GSSAPI' is not supported by this version")]
+    [InlineData("    sasl: { mechanisms: AWS_MSK_IAM }", "'AWS_MSK_IAM' is not supported by this version")]
     [InlineData(
         "security:\n  administrator: { name: admin }",
         "security.administrator.passwordFile: is required because security.administrator.name is set"

@@ -47,5 +47,5 @@ public sealed class SourceClusterTests
     }
 
     private SourceCluster SourceAt(EndPoint? address) =>
-        new("source", new() { BootstrapServers = $"{address}", TimeProvider = _clock }, passwordWatch: null);
+        new("source", new() { BootstrapServers = $"{address}", TimeProvider = _clock }, renewals: []);
 }

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace RaftLog.Server.Security.Tls;
+namespace RaftLog.Server.Security;
 
 /// <summary>
 /// A pattern and a replacement in Java's syntax, run by .NET's engine. Syntax that would mean something else in .NET is
@@ -46,7 +46,13 @@ internal sealed partial class JavaSubstitution
     /// does not match.
     /// </summary>
     /// <exception cref="RegexMatchTimeoutException">The pattern took too long.</exception>
-    internal string? Apply(string text) => _whole.IsMatch(text) ? _anywhere.Replace(text, _replacement) : null;
+    internal string? Apply(string text) => Matches(text) ? Replace(text, all: true) : null;
+
+    /// <summary>True if the pattern matches the whole text.</summary>
+    internal bool Matches(string text) => _whole.IsMatch(text);
+
+    /// <summary>Replaces the first match, or all of them.</summary>
+    internal string Replace(string text, bool all) => _anywhere.Replace(text, _replacement, all ? -1 : 1);
 
     /// <summary>
     /// Translates a predefined Java character class, which matches only ASCII. Each result ends with a range, so that a

@@ -1,0 +1,85 @@
+using System.Buffers;
+using System.Net.Security;
+
+namespace RaftLog.Client.Connections.Security;
+
+/// <summary>GSSAPI (RFC 4752) with mutual authentication and no security layer.</summary>
+/// <param name="service">The broker's principal without its realm.</param>
+internal sealed class GssapiConversation(string service) : ISaslConversation, IDisposable
+{
+    internal const string Remedy =
+        "Check the ticket with 'klist', and get one with 'kinit' or KRB5_CLIENT_KTNAME. KRB5_TRACE=/dev/stderr shows details.";
+
+    private const byte NoSecurityLayer = 1;
+
+    private readonly NegotiateAuthentication _context = new(
+        new NegotiateAuthenticationClientOptions
+        {
+            Package = "Kerberos",
+            TargetName = service,
+            RequiredProtectionLevel = ProtectionLevel.Sign,
+            RequireMutualAuthentication = true,
+        }
+    );
+    private bool _hasChosenLayer;
+
+    public string Mechanism => "GSSAPI";
+
+    internal string NoResponseMessage => $"The KDC returned no ticket for {service}";
+
+    /// <remarks>The system blocks while it asks the KDC for a ticket.</remarks>
+    public ValueTask<byte[]> BeginAsync(CancellationToken ct) => new(Task.Run(GetTicket, ct));
+
+    public byte[]? EvaluateChallenge(ReadOnlySpan<byte> token)
+    {
+        if (_hasChosenLayer)
+            return null;
+        if (!_context.IsAuthenticated)
+        {
+            var reply = _context.GetOutgoingBlob(token, out var status);
+            return status == NegotiateAuthenticationStatusCode.Completed
+                ? reply ?? []
+                : throw new SaslException($"The broker did not prove that it is {service}: {status}.");
+        }
+
+        var (offer, choice) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
+        _hasChosenLayer =
+            _context.Unwrap(token, offer, out _) == NegotiateAuthenticationStatusCode.Completed
+            && offer.WrittenSpan is [var layers, _, _, _]
+            && (layers & NoSecurityLayer) != 0
+            && _context.Wrap([NoSecurityLayer, 0, 0, 0], choice, requestEncryption: false, out _)
+                == NegotiateAuthenticationStatusCode.Completed;
+        return _hasChosenLayer
+            ? choice.WrittenSpan.ToArray()
+            : throw new SaslException("The broker's offer of SASL security layers is invalid, or requires one.");
+    }
+
+    public void Dispose() => _context.Dispose();
+
+    private byte[] GetTicket()
+    {
+        var ticket = _context.GetOutgoingBlob(ReadOnlySpan<byte>.Empty, out var status);
+        return status switch
+        {
+            NegotiateAuthenticationStatusCode.ContinueNeeded when ticket is not null => ticket,
+            NegotiateAuthenticationStatusCode.UnknownCredentials => throw new SaslException(
+                "The process has no Kerberos ticket, or its ticket has expired."
+            ),
+            NegotiateAuthenticationStatusCode.CredentialsExpired => throw new SaslException(
+                "The process's Kerberos ticket has expired."
+            ),
+            NegotiateAuthenticationStatusCode.Unsupported => throw new SaslException(
+                "This system has no Kerberos library. On Linux, install libgssapi-krb5-2 or krb5-libs."
+            ),
+
+            // .NET does not distinguish these causes, and an unreachable KDC must be retried.
+            _ => throw new CallFailedException(
+                new Problem(
+                    ErrorCode.NetworkException,
+                    Detail: $"{NoResponseMessage} ({status}). The process's ticket has expired, or the KDC is unreachable or does not know that service. {Remedy}"
+                ),
+                mayHaveArrived: false
+            ),
+        };
+    }
+}
