@@ -2,6 +2,7 @@ using RaftLog.Admin.Planning;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
+using RaftLog.Storage.Objects;
 
 namespace RaftLog.Server.Cluster.Backup;
 
@@ -17,6 +18,9 @@ internal sealed record BackupSurvey(
 )
 {
     private const int NamedPartitionsMax = 3;
+
+    /// <summary>The partitions that the operator leaves out, but may restore later.</summary>
+    internal RestorePoint[] Excluded { get; init; } = [];
 
     /// <summary>Reads a backup's newest metadata and manifests, and checks that their objects exist.</summary>
     /// <param name="backup">This broker's access to the store.</param>
@@ -34,12 +38,27 @@ internal sealed record BackupSurvey(
     {
         List<string> problems = [];
         var metadata = await backup.Metadata.ReadAsync(id, problems);
-        var topics = metadata.Image.TopicsByName.Values.Where(topic =>
-            TieringConfigs.IsRestorable(topic) && !excludedTopics.Contains(topic.Name)
-        );
+        var all = PointsOf(metadata, configs, metadata.Image.TopicsByName.Values.Where(TieringConfigs.IsRestorable))
+            .ToLookup(point => excludedTopics.Contains(point.Topic.Name));
         var choice = new RestorePointChoice(backup.Storage, id, metadata) { MayVerify = mayVerify };
-        var points = await Concurrently.SelectAsync(PointsOf(metadata, configs, topics), choice.ChooseAsync);
-        return new BackupSurvey(id, metadata, problems, points);
+        var points = await Concurrently.SelectAsync([.. all[false]], choice.ChooseAsync);
+        return new BackupSurvey(id, metadata, problems, points)
+        {
+            Excluded = await Concurrently.SelectAsync([.. all[true]], ChooseExcludedAsync),
+        };
+
+        // A topic may be excluded because the store refuses its objects.
+        async Task<RestorePoint> ChooseExcludedAsync(RestorePoint point)
+        {
+            try
+            {
+                return await new RestorePointChoice(backup.Storage, id, metadata).ChooseAsync(point);
+            }
+            catch (ObjectStoreException e) when (e.IsPermanent)
+            {
+                return point;
+            }
+        }
     }
 
     /// <summary>Returns the partitions of some topics, without their manifests.</summary>

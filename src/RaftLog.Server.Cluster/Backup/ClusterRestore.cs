@@ -93,7 +93,7 @@ internal sealed class ClusterRestore(
         );
         return report with
         {
-            Rewinds = groups.Changes.FindAll(each => !order.ExcludedTopics.Contains(each.Topic)),
+            Rewinds = groups.Changes,
             Warnings = [.. report.Warnings, .. WarningsOf(source, histories), .. ofTopics, .. groups.Warnings],
         };
     }

@@ -2,7 +2,6 @@ using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Coordination.Metadata;
-using RaftLog.Primitives;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Objects;
 
@@ -12,6 +11,7 @@ namespace RaftLog.Server.Cluster.Backup;
 /// Plans the positions of all groups in a restored cluster. Partitions end at different moments, so a group could be
 /// past input whose output is lost. An instance plans one restore.
 /// </summary>
+/// <remarks>The plan covers the excluded topics too, so it also holds once they are restored.</remarks>
 internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata cluster)
 {
     internal List<GroupRewind> Changes { get; } = [];
@@ -35,10 +35,12 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
 
         var branchId = cluster.NewTopicId();
         var level8SafeMs = keepsPositions ? long.MaxValue : outputs.SafeMs + 1;
-        var branches = survey.Partitions.ToDictionary(
-            static point => (point.Topic.Name, point.Index),
-            point => (TopicId: point.Topic.Id, Branch: point.BranchAs(branchId))
-        );
+        var branches = survey
+            .Partitions.Concat(survey.Excluded)
+            .ToDictionary(
+                static point => (point.Topic.Name, point.Index),
+                point => (TopicId: point.Topic.Id, Branch: point.BranchAs(branchId))
+            );
         var hasBranches = cluster.Image.FormatLevel >= ClusterFeatures.BranchLevel;
         var earlier = hasBranches ? await ReadEarlierPlanAsync(survey.Metadata.Image) : null;
 
@@ -55,8 +57,8 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
                     : PlanLevel8ShardAsync(shard.Backup, level8SafeMs, survey, shard.CompleteMs)
         );
         Report(survey, shards);
-        var rows = branches.Select(static each =>
-            (new RaftGroupId(each.Value.TopicId, each.Key.Index), each.Value.Branch)
+        var rows = survey.Partitions.Select(point =>
+            (point.Topic.GroupOf(point.Index), branches[(point.Topic.Name, point.Index)].Branch)
         );
         var positions = new RestoredPositions([.. rows])
         {
@@ -91,7 +93,19 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
     )
     {
         var history = await Level8OffsetRewind.ReadAsync(offsets, safeMs);
-        return new Shard(offsets.Group.Partition, history, Level8OffsetRewind.Plan(history, ItemsOf(survey)))
+
+        // This level deletes the offsets of an excluded topic, which is no rewind.
+        var plan = Level8OffsetRewind
+            .Plan(history, ItemsOf(survey))
+            .Select(each =>
+                survey.Excluded.Any(point => point.Topic.Name == each.Change?.Topic)
+                    ? each with
+                    {
+                        Change = null,
+                    }
+                    : each
+            );
+        return new Shard(offsets.Group.Partition, history, plan)
         {
             Overtaken = [.. Level8OffsetRewind.FindOvertaken(survey, history, completeMs)],
         };
@@ -101,9 +115,8 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
     private static List<(string Name, long CompleteMs)> OutputsOf(BackupSurvey survey) =>
         [
             .. survey
-                .Partitions.Where(static each =>
-                    each is { IsUploaded: true, Backup: not null, Topic.IsInternal: false }
-                )
+                .Partitions.Concat(survey.Excluded)
+                .Where(static each => each is { IsUploaded: true, Backup: not null, Topic.IsInternal: false })
                 .Select(static each => (each.Name, each.CompleteMs)),
             ("metadata", survey.Metadata.TimeMs),
         ];

@@ -260,6 +260,8 @@ public class ClusterRestoreTests
     [Theory]
     [InlineData("", false, 3, "rewinds 1 group")]
     [InlineData("--keep-positions", false, 4, "")]
+    [InlineData("--exclude orders", false, 3, "rewinds 1 group")]
+    [InlineData("--exclude payments", false, 3, "rewinds 1 group")]
     [InlineData("--dry-run", true, 4, "offsets 3 to 3 may be missing, but they were trimmed")]
     public async Task A_group_is_rewound_to_the_last_transaction_whose_output_is_restored(
         string option,
@@ -308,10 +310,12 @@ public class ClusterRestoreTests
                 await scene.Live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, Ct);
             }
         });
+        var source = store.Store.Objects.Keys.First().Split('/')[0];
         await using var live = await LiveCluster.StartAsync(1, store: store);
 
-        var outcome = await live.PlainAdministrator().DoAsync($"cluster restore {option}");
-        await live.PlainAdministrator().DoAsync("cluster restore");
+        var outcome = await live.PlainAdministrator().DoAsync(lost.Own($"cluster restore {option}"));
+        await live.PlainAdministrator()
+            .DoAsync(option == "--exclude orders" ? $"topic restore {lost.Orders} --from={source}" : "cluster restore");
 
         Assert.Equal(expected, (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct))[new(lost.Orders, 0)]);
         Assert.Contains(report, outcome.Out + outcome.Error, StringComparison.Ordinal);
