@@ -249,6 +249,32 @@ public sealed class ElectionLossTests : RecoveryScenario
         });
 
     [Fact]
+    public Task An_elected_coordinator_accepts_the_first_commit_of_a_new_consumer_protocol_member() =>
+        SimulateAsync(async () =>
+        {
+            var offsets = new TopicPartition(TopicNames.ConsumerOffsets, 0);
+            await StartAsync([1, 2], Safe, isV2: true);
+            await Cluster.Operator.CommitAsync("g", Output, 0);
+            await Cluster.MoveAsync(offsets, Doomed);
+            await Cluster.LoseAsync(4, 5);
+            await ElectAsync(offsets);
+            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
+            var member = new ConsumerProtocolMember(Cluster.NewClient("member"), "g", Output.Topic);
+            await member.JoinAsync();
+
+            var commit = new OffsetCommitRequest
+            {
+                GroupId = "g",
+                MemberId = member.Id,
+                GenerationIdOrMemberEpoch = member.Generation,
+                Topics = [new() { Name = Output.Topic, Partitions = [new()] }],
+            };
+            var response = await member.Client.CallAsync<OffsetCommitResponse>(member.Coordinator, commit, 9);
+
+            Assert.Equal(ErrorCode.None, response.Topics[0].Partitions[0].ErrorCode);
+        });
+
+    [Fact]
     public Task An_elected_coordinator_lets_the_members_that_it_has_missed_rejoin() =>
         SimulateAsync(async () =>
         {

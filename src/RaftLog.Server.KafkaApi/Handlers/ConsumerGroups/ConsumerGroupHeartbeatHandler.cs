@@ -99,6 +99,8 @@ internal sealed class ConsumerGroupHeartbeatHandler(
         PatternLookup? lookup
     ) : GroupCall, IPendingWork
     {
+        internal override bool NamesMember => true;
+
         public void Abandon()
         {
             // The member may be reconnecting, so its heartbeat still counts.

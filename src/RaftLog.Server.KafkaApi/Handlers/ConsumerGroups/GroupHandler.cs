@@ -91,12 +91,7 @@ internal abstract class GroupHandler<TRequest, TResponse>(GroupCoordinator coord
         internal override OffsetCommitRequest? Offsets => groupRequest as OffsetCommitRequest;
 
         internal override bool NamesMember =>
-            groupRequest
-                is JoinGroupRequest
-                    or SyncGroupRequest
-                    or HeartbeatRequest
-                    or OffsetCommitRequest
-                    or ConsumerGroupHeartbeatRequest;
+            groupRequest is JoinGroupRequest or SyncGroupRequest or HeartbeatRequest or OffsetCommitRequest;
 
         internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
             decide(machine, GroupCallers.Caller(this, context), groupRequest, now);
