@@ -1,3 +1,4 @@
+using RaftLog.Coordination.ConsumerGroups.Classic;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Coordination.Metadata;
@@ -96,6 +97,8 @@ internal sealed class OffsetBranches(GroupContext context)
                     _hasStaleMembers
                     || records.Exists(each => group.Type == GroupType.Consumer || group.IsSubscribedTo(each.Topic));
                 records.AddRange([.. ListUncommitted(group, records, removes, nowMs)]);
+                if (removes && records.Count > 0 && group is ClassicGroup classic)
+                    context.Fence.RecordRemoval(classic, nowMs);
 
                 // The members' records come first, because a large decision can span batches.
                 if (removes)

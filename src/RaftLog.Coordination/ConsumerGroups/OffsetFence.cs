@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using RaftLog.Coordination.ConsumerGroups.Classic;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
@@ -17,6 +18,9 @@ namespace RaftLog.Coordination.ConsumerGroups;
 internal sealed class OffsetFence(GroupContext context)
 {
     private const int ClientsMax = 1000;
+
+    /// <summary>The time in which a running client notices that its member was removed.</summary>
+    private const long RemovalNoticeMs = 60_000;
 
     private readonly Dictionary<string, FencedGroup> _groups = new(StringComparer.Ordinal);
 
@@ -56,6 +60,20 @@ internal sealed class OffsetFence(GroupContext context)
         readers.Add((caller.ClientHost, caller.ClientId));
         if (isConsumer)
             readers.Add((caller.ClientHost, null));
+    }
+
+    /// <summary>
+    /// Notes the classic members that a move removes. Such a client may commit its old position without a generation,
+    /// although its application has read the group's offsets since.
+    /// </summary>
+    internal void RecordRemoval(ClassicGroup removed, long nowMs)
+    {
+        _groups.TryAdd(removed.Id, new());
+        foreach (var member in removed.Members)
+        {
+            foreach (var clientId in (ReadOnlySpan<string?>)[member.ClientId, null])
+                _groups[removed.Id].TrustedFromMs[(member.ClientHost, clientId)] = nowMs + RemovalNoticeMs;
+        }
     }
 
     /// <summary>Notes that a member of the consumer protocol was rejected, so that its next join is a rejoin.</summary>
@@ -104,7 +122,8 @@ internal sealed class OffsetFence(GroupContext context)
         if (FindFenced(key) is not { } stored)
             return (ErrorCode.None, false);
         var isMember = memberId is not null;
-        var knowsBranch = isMember || KnowsBranch(caller, group, key, commit.CommittedLeaderEpoch, isTransactional);
+        var client = (caller.ClientHost, isTransactional ? null : caller.ClientId);
+        var knowsBranch = isMember || KnowsBranch(client, group, key, commit.CommittedLeaderEpoch, nowMs);
         var position = commit.CommittedOffset;
         if (position > stored.Position)
         {
@@ -152,13 +171,13 @@ internal sealed class OffsetFence(GroupContext context)
     /// A consumer with assigned partitions fetches its offsets once, perhaps from an earlier coordinator.
     /// </remarks>
     private bool KnowsBranch(
-        in GroupCaller caller,
+        (string Host, string? ClientId) client,
         FencedGroup group,
         OffsetKey key,
         int leaderEpoch,
-        bool isTransactional
+        long nowMs
     ) =>
-        group.Readers.Contains((caller.ClientHost, isTransactional ? null : caller.ClientId))
+        (group.Readers.Contains(client) && nowMs >= group.TrustedFromMs.GetValueOrDefault(client))
         || (!group.IsMovedInThisTerm && !HadMembers(key.GroupId))
         || leaderEpoch >= ElectedEpochOf(key)
         || context.Find<Group>(key.GroupId) is { MembersCount: > 0, IsRebalancing: false };
@@ -196,6 +215,9 @@ internal sealed class OffsetFence(GroupContext context)
 
         /// <summary>A null client id stands for a consumer's transactional producer.</summary>
         internal HashSet<(string Host, string? ClientId)> Readers { get; } = [];
+
+        /// <summary>The time from which a read counts, for each client of a removed member.</summary>
+        internal Dictionary<(string Host, string? ClientId), long> TrustedFromMs { get; } = [];
 
         /// <summary>The high watermarks that were read for the latest commit.</summary>
         internal IReadOnlyDictionary<TopicPartition, long> Ends { get; set; } =

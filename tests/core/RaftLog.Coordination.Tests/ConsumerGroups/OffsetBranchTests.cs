@@ -51,6 +51,22 @@ public sealed class OffsetBranchTests
     }
 
     [Theory]
+    [InlineData(null)]
+    [InlineData(7L)]
+    public void A_removed_classic_member_cannot_commit_its_old_position_after_reading_the_offsets(long? producerId)
+    {
+        _bench.Commit(20, _bench.StableGroup()[0], generation: 1);
+        Learn(Elected);
+
+        _bench.FetchOne();
+        _bench.Describe();
+
+        Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(25, producerId: producerId));
+        _bench.Advance(60_000);
+        Assert.Equal(ErrorCode.None, _bench.Commit(25, producerId: producerId));
+    }
+
+    [Theory]
     [InlineData(null, ErrorCode.OffsetOutOfRange)]
     [InlineData(7L, ErrorCode.UnknownMemberId)]
     public void A_member_that_has_rejoined_cannot_commit_before_it_polls_or_beyond_the_partition(
