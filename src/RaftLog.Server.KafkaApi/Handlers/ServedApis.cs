@@ -71,7 +71,7 @@ internal static class ServedApis
 
     private static LegacyApis LegacyOf(HandlerServices services) =>
         new(
-            new LegacyProduce(services.Authorizer, OffloadOf(services), services.DecompressedBytesMax),
+            new LegacyProduce(services.Authorizer, OffloadOf(services), services.DecompressedBytesMax, services.Time),
             new LegacyFetch(
                 services.Cluster,
                 services.Blocking,

@@ -11,7 +11,12 @@ namespace RaftLog.Server.KafkaApi.Legacy;
 /// Produce v0 to v2. Each message set is converted to a record batch on an I/O worker, and is then admitted like any
 /// other batch.
 /// </summary>
-internal sealed class LegacyProduce(IAuthorizer authorizer, RecompressionOffload offload, int decompressedBytesMax)
+internal sealed class LegacyProduce(
+    IAuthorizer authorizer,
+    RecompressionOffload offload,
+    int decompressedBytesMax,
+    TimeProvider time
+)
 {
     internal void Start(LegacyRequest legacy, ProduceRequest request) =>
         offload.Run(legacy.Handler, legacy.Context, request, (_, _) => legacy.RespondWith(RunAsync(legacy, request)));
@@ -51,11 +56,7 @@ internal sealed class LegacyProduce(IAuthorizer authorizer, RecompressionOffload
         return results;
     }
 
-    private static BatchValidationResult Convert(
-        ReadOnlySpan<byte> records,
-        ref DecompressionBudget budget,
-        out byte[] batch
-    )
+    private BatchValidationResult Convert(ReadOnlySpan<byte> records, ref DecompressionBudget budget, out byte[] batch)
     {
         // Kafka also accepts a record batch in these versions.
         if (records.Length > LegacyMessage.MagicAt && records[LegacyMessage.MagicAt] >= RecordBatchHeader.CurrentMagic)
@@ -64,7 +65,7 @@ internal sealed class LegacyProduce(IAuthorizer authorizer, RecompressionOffload
             return BatchValidationResult.Valid;
         }
 
-        var converter = new UpConverter(budget.BytesMax);
+        var converter = new UpConverter(budget.BytesMax, time.GetUtcNow().ToUnixTimeMilliseconds());
         var result = converter.Convert(records, out batch);
         budget.Charge(records.Length, converter.DecompressedBytes);
         return result;

@@ -5,7 +5,8 @@ namespace RaftLog.Server.KafkaApi.Legacy;
 
 /// <summary>Converts one produced message set to one record batch. Never throws on bad input.</summary>
 /// <param name="decompressedBytesMax">The limit on the size of all messages after decompression.</param>
-internal sealed class UpConverter(int decompressedBytesMax)
+/// <param name="nowMs">The timestamp for a message without one, which a lookup by time would take for the oldest.</param>
+internal sealed class UpConverter(int decompressedBytesMax, long nowMs)
 {
     private readonly RecordBatchBuilder _batch = new();
 
@@ -76,7 +77,8 @@ internal sealed class UpConverter(int decompressedBytesMax)
             return BatchValidationResult.RecordMalformed;
         if (message.Magic > 0 && message.Attributes.HasFlag(BatchAttributes.LogAppendTime))
             return BatchValidationResult.LogAppendTimeSet;
-        _batch.Append(message.Timestamp, message.Key, message.Value);
+        var timestamp = message.Timestamp == RecordBatchHeader.NoTimestamp ? nowMs : message.Timestamp;
+        _batch.Append(timestamp, message.Key, message.Value);
         return BatchValidationResult.Valid;
     }
 }

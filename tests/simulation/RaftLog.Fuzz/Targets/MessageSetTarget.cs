@@ -54,7 +54,7 @@ internal sealed class MessageSetTarget : FuzzTarget
         {
             _buffer.Load(MakeSet(random, depth: 0));
             var bytesMax = random.OneIn(8) ? 100 : DecompressedBytesMax;
-            var converter = new UpConverter(bytesMax);
+            var converter = new UpConverter(bytesMax, nowMs: 1);
             var result = converter.Convert(_buffer.Span, out var batch);
             Results[result] = Results.GetValueOrDefault(result) + 1;
             OracleException.Require(converter.DecompressedBytes <= bytesMax, "the limit on decompression holds");
@@ -62,7 +62,7 @@ internal sealed class MessageSetTarget : FuzzTarget
                 return;
             var messages = ToMessages(batch);
             OracleException.Require(
-                new UpConverter(int.MaxValue).Convert(messages, out var again) == BatchValidationResult.Valid
+                new UpConverter(int.MaxValue, nowMs: 1).Convert(messages, out var again) == BatchValidationResult.Valid
                     && ToMessages(again).SequenceEqual(messages),
                 "the records survive a round trip"
             );

@@ -39,6 +39,7 @@ public sealed class LegacyProduceTests(SharedBroker shared) : IClassFixture<Shar
     public async Task A_message_set_is_stored_as_one_batch_with_its_codec(byte magic, CompressionCodec codec)
     {
         using var client = await ConnectAsync();
+        var startMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         var first = MessageSets.Of(magic, "a", "b");
         byte[] messages =
         [
@@ -52,10 +53,11 @@ public sealed class LegacyProduceTests(SharedBroker shared) : IClassFixture<Shar
         Assert.Equal((ErrorCode.None, 0), (produced.ErrorCode, produced.BaseOffset));
         Assert.Equal(["a", "b", "c"], fetched.Values());
         var header = new RecordBatchHeader(fetched.Records.Bytes.Span);
-        Assert.Equal(
-            (3, codec, magic == 0 ? -1 : MessageSets.Timestamp),
-            (header.RecordsCount, header.Codec, header.MaxTimestamp)
-        );
+        Assert.Equal((3, codec), (header.RecordsCount, header.Codec));
+        if (magic == 0)
+            Assert.InRange(header.MaxTimestamp, startMs, long.MaxValue);
+        else
+            Assert.Equal(MessageSets.Timestamp, header.MaxTimestamp);
     }
 
     [Theory]
