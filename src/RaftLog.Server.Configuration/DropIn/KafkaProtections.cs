@@ -24,6 +24,12 @@ internal static class KafkaProtections
         new("ssl.principal.mapping.rules", "set listeners.N.tls.principalRules", static (o, v) =>
             !Is(v, "DEFAULT") && o.Listeners.Exists(MapsNoPrincipal)
         ),
+        new("sasl.kerberos.principal.to.local.rules", "set listeners.N.sasl.kerberos.principalRules", static (o, v) =>
+            !Is(v, "DEFAULT") && KerberosOf(o).Any(static each => each.PrincipalRules is ["DEFAULT"])
+        ),
+        new("sasl.kerberos.service.name", "set listeners.N.sasl.kerberos.serviceName", static (o, v) =>
+            KerberosOf(o).Any(each => each.ServiceName != v.Value)
+        ),
         new("connections.max.reauth.ms", "set listeners.N.sasl.sessionLifetime", static (o, v) =>
             !Is(v, "0") && o.Listeners.Exists(HasEndlessSessions)
         ),
@@ -95,6 +101,11 @@ internal static class KafkaProtections
     private static bool MapsNoPrincipal(ListenerOptions listener) =>
         listener
             is { Security: ListenerSecurity.Tls, Tls: { ClientAuth: not TlsClientAuth.None, PrincipalRules: null } };
+
+    private static IEnumerable<ListenerKerberosOptions> KerberosOf(BrokerOptions options) =>
+        options
+            .Listeners.Select(static listener => listener.Sasl.Kerberos)
+            .Where(static each => each.Keytab is not null);
 
     private static bool HasEndlessSessions(ListenerOptions listener) =>
         listener.Security.UsesSasl() && listener.Sasl.SessionLifetime is null;

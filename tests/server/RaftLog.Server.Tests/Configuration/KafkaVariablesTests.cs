@@ -277,6 +277,22 @@ public class KafkaVariablesTests
     }
 
     [Theory]
+    [InlineData("KAFKA_SASL_KERBEROS_PRINCIPAL_TO_LOCAL_RULES=RULE:[2:$1-$2]", true)]
+    [InlineData("KAFKA_SASL_KERBEROS_PRINCIPAL_TO_LOCAL_RULES=DEFAULT", false)]
+    [InlineData("KAFKA_SASL_KERBEROS_SERVICE_NAME=broker", true)]
+    [InlineData("KAFKA_SASL_KERBEROS_SERVICE_NAME=kafka", false)]
+    public void A_Kerberos_variable_that_the_listener_contradicts_prevents_startup(string variable, bool isError) =>
+        Assert.Equal(
+            isError,
+            Parse(
+                    $"{On} {variable}",
+                    "listeners: [{ name: a, security: saslPlaintext, sasl: { mechanisms: [GSSAPI], kerberos: { keytab: k } } }]"
+                )
+                .Lines()
+                .Any(static line => line.Contains("that this broker cannot apply", StringComparison.Ordinal))
+        );
+
+    [Theory]
     [InlineData("KAFKA_CREATE_TOPIC_POLICY_CLASS_NAME=a.B", "plaintext", true)]
     [InlineData("KAFKA_CFG_MAX_CONNECTION_CREATION_RATE=5", "plaintext", true)]
     [InlineData("KAFKA_LISTENER_NAME_EXTERNAL_MAX_CONNECTIONS=5", "plaintext", true)]
