@@ -51,6 +51,7 @@ internal static class AuthenticationChecks
             KerberosKeys.AddErrors(options.Listeners[i].Sasl, $"listeners.{i}.sasl", errors);
         }
 
+        OAuthChecks.AddGroupErrors(options, errors);
         var (name, password, file) = (
             options.Security.Administrator.Name,
             options.Security.Administrator.Password,

@@ -51,4 +51,20 @@ internal static class OAuthChecks
                 "must be an https URL without credentials (http is allowed only for localhost); an attacker who alters the response could authenticate as any user"
             );
     }
+
+    /// <summary>A section that ignores an issuer's groups would let its tokens escape their deny ACLs.</summary>
+    internal static void AddGroupErrors(BrokerOptions options, ConfigErrors errors)
+    {
+        var sections = options
+            .Listeners.Select(static (listener, i) => (Path: $"listeners.{i}.sasl.oauth", listener.Sasl.OAuth))
+            .Append((Path: AdminChecks.OAuth, options.Admin.OAuth))
+            .Where(static each => each.OAuth.Issuer is not null);
+        foreach (var issuer in sections.GroupBy(static each => each.OAuth.Issuer))
+        {
+            if (issuer.FirstOrDefault(static each => each.OAuth.GroupsClaim is not null).Path is not { } other)
+                continue;
+            foreach (var (path, _) in issuer.Where(static each => each.OAuth.GroupsClaim is null))
+                errors.Add($"{path}.groupsClaim", $"is required because {other} reads the groups of the same issuer");
+        }
+    }
 }

@@ -172,7 +172,7 @@ internal static class SecurityKeys
                     "a claim",
                     o => o.GroupsClaim,
                     (o, v) => o.GroupsClaim = v,
-                    "The claim that lists the user's groups, which `Group:NAME` ACLs match. Null for no groups."
+                    "The claim that lists the user's groups, which `Group:NAME` ACLs match. Dots lead to a nested claim, as in Keycloak's `realm_access.roles`. Null for no groups."
                 ),
                 new ValueKey<ListenerOAuthOptions, TimeSpan>(
                     "clockSkew",

@@ -119,15 +119,16 @@ internal sealed class OAuthTokenValidator : IDisposable
         var names = read.Claims.Where(claim => claim.Type == _options.NameClaim).ToList();
         if (names is not [{ ValueType: ClaimValueTypes.String, Value: { Length: > 0 } name }])
             return Reject($"its token has no name in the claim {_options.NameClaim}");
-        if (FindGroupsProblem(read) is { } problem)
+        var groups = GroupsOf(read);
+        if (FindGroupsProblem(read, groups) is { } problem)
             return Reject(problem);
         var left = read.ValidTo - DateTime.UtcNow;
         return new(name, left > ShortestLifetime ? left : ShortestLifetime, "")
         {
             Groups =
             [
-                .. GroupClaimsOf(read)
-                    .Select(static claim => StandardAcl.GroupPrefix + claim.Value)
+                .. groups
+                    .Select(static group => StandardAcl.GroupPrefix + group.GetString())
                     .Distinct()
                     .Order(StringComparer.Ordinal),
             ],
@@ -138,15 +139,27 @@ internal sealed class OAuthTokenValidator : IDisposable
 
     private static TokenVerdict Postpone(string problem) => Reject(problem) with { IsPostponed = true };
 
-    private IEnumerable<Claim> GroupClaimsOf(JsonWebToken token) =>
-        token.Claims.Where(claim => claim.Type == _options.GroupsClaim);
+    /// <summary>Returns the value or the items of the claim. A claim's own name may contain dots, as a URL does.</summary>
+    private List<JsonElement> GroupsOf(JsonWebToken token)
+    {
+        if (_options.GroupsClaim is not { } name)
+            return [];
+        var value = JsonElement.Parse(Base64UrlEncoder.DecodeBytes(token.EncodedPayload));
+        foreach (var step in value.TryGetProperty(name, out _) ? [name] : name.Split('.'))
+        {
+            if (value.ValueKind != JsonValueKind.Object || !value.TryGetProperty(step, out value))
+                return [];
+        }
+
+        return value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray()] : [value];
+    }
 
     /// <summary>A token whose groups are unknown is rejected, because it would escape their deny ACLs.</summary>
-    private string? FindGroupsProblem(JsonWebToken token)
+    private string? FindGroupsProblem(JsonWebToken token, List<JsonElement> groups)
     {
         if (_options.GroupsClaim is not { } name)
             return null;
-        if (GroupClaimsOf(token).Any(static claim => claim.ValueType != ClaimValueTypes.String))
+        if (groups.Exists(static group => group.ValueKind != JsonValueKind.String))
             return $"its token's claim {name} is neither a name nor a list of names";
 
         // OpenID Connect Core §5.6.2. Microsoft Entra ID does this for a user with over 200 groups.

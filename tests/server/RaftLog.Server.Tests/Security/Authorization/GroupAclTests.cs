@@ -49,6 +49,32 @@ public sealed class GroupAclTests : IAsyncDisposable
         Assert.Equal(expected, reply.Status);
     }
 
+    [Theory]
+    [InlineData("""  ,"realm.roles":["finance"]""", HttpStatusCode.OK)]
+    [InlineData("""  ,"realm":{"roles":["finance"]}""", HttpStatusCode.OK)]
+    [InlineData("""  ,"realm":"finance" """, HttpStatusCode.Forbidden)]
+    public async Task A_claim_with_dots_may_be_nested(string claims, HttpStatusCode expected)
+    {
+        await StartAsync("realm.roles");
+
+        var reply = await _broker.WithToken(_broker.Issuer.TokenFor("anna", more: claims)).SendAsync("topics/orders");
+
+        Assert.Equal(expected, reply.Status);
+    }
+
+    [Fact]
+    public void All_sections_of_an_issuer_must_read_its_groups()
+    {
+        var options = new BrokerOptions();
+        options.Admin.OAuth.Issuer = "https://issuer.example";
+        options.Listeners[0].Sasl.OAuth = new() { Issuer = options.Admin.OAuth.Issuer, GroupsClaim = "groups" };
+        var errors = new ConfigErrors();
+
+        OAuthChecks.AddGroupErrors(options, errors);
+
+        Assert.False(errors.IsValid("admin.oauth.groupsClaim"));
+    }
+
     [Fact]
     public async Task A_re_authentication_with_other_groups_makes_the_client_reconnect()
     {
@@ -74,11 +100,11 @@ public sealed class GroupAclTests : IAsyncDisposable
         Assert.Equal(groups, ForwardedRequest.Read(bytes).Client.Groups);
     }
 
-    private async Task StartAsync()
+    private async Task StartAsync(string claim = "groups")
     {
-        await _broker.StartAsync(static options =>
+        await _broker.StartAsync(options =>
         {
-            options.Admin.OAuth.GroupsClaim = "groups";
+            options.Admin.OAuth.GroupsClaim = claim;
             options.Listeners.Add(
                 new()
                 {
