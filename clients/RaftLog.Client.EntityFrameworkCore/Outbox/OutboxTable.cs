@@ -181,10 +181,16 @@ internal sealed class OutboxTable(DbContext context)
             .FirstOrDefaultAsync(ct);
 
     /// <summary>Fits a reason into its column. PostgreSQL stores no NUL character.</summary>
-    internal static string ErrorOf(string reason) =>
-        string.Concat(
-            reason.Take(ErrorLengthMax).Select(static c => char.IsControl(c) || char.IsSurrogate(c) ? ' ' : c)
+    internal string ErrorOf(string reason)
+    {
+        // The application's conventions may have given the column another type.
+        var size = context.Set<Row>(Name).EntityType.GetProperty(Error).GetRelationalTypeMapping().Size;
+        return string.Concat(
+            reason
+                .Take(size is > 0 and < ErrorLengthMax ? size.Value : ErrorLengthMax)
+                .Select(static c => char.IsControl(c) || char.IsSurrogate(c) ? ' ' : c)
         );
+    }
 
     private static IQueryable<Row> InOrder(IQueryable<Row> rows) =>
         rows.OrderBy(static row => Property<long>(row, Hold)).ThenBy(static row => Property<long>(row, Sequence));

@@ -61,8 +61,13 @@ internal sealed class RelayLease(string owner, TimeSpan timeout, TimeProvider ti
             return await TryAcquireAsync(context, ct).ConfigureAwait(false);
         }
 
+        // If nobody has written since, this relay may know ids that it has failed to store.
         if ((Guid)row[Token] != _token)
+        {
             (MayBeAbandoned, _token, _tokenSeenAt) = (_token == Guid.Empty, (Guid)row[Token], time.GetTimestamp());
+            PublishedIds = [.. ((byte[])row[Published]).Chunk(GuidBytes).Select(static bytes => new Guid(bytes))];
+        }
+
         if (
             row.GetValueOrDefault(Owner) is string other
             && other != owner
@@ -70,7 +75,6 @@ internal sealed class RelayLease(string owner, TimeSpan timeout, TimeProvider ti
         )
             return false;
         (Outbox, MayBeAbandoned) = ((Guid)row[OutboxId], false);
-        PublishedIds = [.. ((byte[])row[Published]).Chunk(GuidBytes).Select(static bytes => new Guid(bytes))];
         return await TryWriteAsync(context, owner, ct).ConfigureAwait(false);
     }
 

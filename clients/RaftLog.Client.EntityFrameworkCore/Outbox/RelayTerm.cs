@@ -137,12 +137,21 @@ internal sealed class RelayTerm(
     private async Task<SendResult> PublishAsync(List<OutboxRecord> batch, CancellationToken ct)
     {
         var sending = sender.SendAsync(batch, ct);
-        await lease.KeepDuringAsync(context, sending, ct).ConfigureAwait(false);
+        try
+        {
+            await lease.KeepDuringAsync(context, sending, ct).ConfigureAwait(false);
+        }
+        finally
+        {
+            // The batch may have committed while a renewal failed.
+            if (sending.IsCompletedSuccessfully)
+                lease.PublishedIds = (await sending.ConfigureAwait(false)).Published.ConvertAll(static each => each.Id);
+        }
+
         var result = await sending.ConfigureAwait(false);
         if (result.Published.Count > 0)
         {
             Published.Add(result.Published.Count, OutboxMonitor.TagOf(database));
-            lease.PublishedIds = result.Published.ConvertAll(static each => each.Id);
             await lease.RenewAsync(context, ct).ConfigureAwait(false);
             await _table.DeleteAsync(result.Published, ct).ConfigureAwait(false);
             lease.PublishedIds = [];
@@ -153,7 +162,7 @@ internal sealed class RelayTerm(
 
         // The producer can start a new epoch after an aborted transaction.
         await FenceAsync(ct).ConfigureAwait(false);
-        var error = OutboxTable.ErrorOf(rejection.Reason);
+        var error = _table.ErrorOf(rejection.Reason);
         if (
             rejection.Records.DistinctBy(static each => each.KeyHash).Where(each => each.Error != error).ToList()
             is [var first, ..] changed

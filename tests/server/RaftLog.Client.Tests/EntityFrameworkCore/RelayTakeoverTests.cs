@@ -80,6 +80,17 @@ public class RelayTakeoverTests
     }
 
     [Fact]
+    public async Task A_relay_that_could_not_store_its_published_ids_does_not_repeat_them()
+    {
+        await using var scene = await Scene.StartAsync();
+        await Scene.SaveAsync(await scene.StartInstanceAsync(static o => o.RunsRelay = false), "orders", "k:1");
+
+        await scene.StartInstanceAsync(database: static o => o.AddInterceptors(new LockedLease()));
+
+        Assert.Equal(["k:1"], await scene.ReadAsync("orders"));
+    }
+
+    [Fact]
     public async Task A_stopping_relay_publishes_the_last_records_and_hands_its_lease_over()
     {
         await using var scene = await Scene.StartAsync();
@@ -132,6 +143,23 @@ public class RelayTakeoverTests
         var published = await scene.ReadAsync("orders");
         Assert.Equal(["k:1", "k:2", "k:3", "k:4"], published.Distinct());
         Assert.Equal("k:4", published[^1]);
+    }
+
+    /// <summary>Fails the first two writes of published ids: the renewal, and the release after it.</summary>
+    private sealed class LockedLease : DbCommandInterceptor
+    {
+        private int _writes;
+
+        public override ValueTask<InterceptionResult<int>> NonQueryExecutingAsync(
+            DbCommand command,
+            CommandEventData eventData,
+            InterceptionResult<int> result,
+            CancellationToken cancellationToken = default
+        ) =>
+            command.Parameters.Cast<DbParameter>().Any(static each => each.Value is byte[] { Length: > 0 })
+            && Interlocked.Increment(ref _writes) <= 2
+                ? throw new IOException("The table is locked.")
+                : new(result);
     }
 
     /// <summary>Blocks the relay at one point, where each command has one before it and one after it.</summary>
