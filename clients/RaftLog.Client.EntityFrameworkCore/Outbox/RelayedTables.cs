@@ -52,12 +52,17 @@ internal sealed class RelayedTables
             context.Set<Row>(OutboxTable.Name).EntityType.GetSchemaQualifiedTableName()
         );
 
+    /// <summary>An open connection may hide its password, or have a path that is made absolute.</summary>
+    private static async Task<bool> HasLocationAsync(DbContext relay, Location location, CancellationToken ct)
+    {
+        if (LocationOf(relay) != location)
+            await relay.Database.OpenConnectionAsync(ct).ConfigureAwait(false);
+        return LocationOf(relay) == location;
+    }
+
     private async Task<bool> IsRelayedAsync(DbContext context, Location? location, CancellationToken ct)
     {
-        if (
-            location is not null
-            && await AsRelayAsync(relay => Task.FromResult(LocationOf(relay))).ConfigureAwait(false) == location
-        )
+        if (location is { } own && await AsRelayAsync(relay => HasLocationAsync(relay, own, ct)).ConfigureAwait(false))
             return true;
         if (await RelayLease.ReadStateAsync(context, ct).ConfigureAwait(false) is not null)
             return !await IsCopyAsync(context, isEachSave: location is null, ct).ConfigureAwait(false);

@@ -31,6 +31,34 @@ public class OutboxSetupTests
     }
 
     [Fact]
+    public async Task A_transaction_can_seed_a_new_SQLite_file_that_has_a_relative_path()
+    {
+        Assert.SkipWhen(Scene.HasServer, "The path is SQLite's.");
+        await using var scene = await Scene.StartAsync();
+        await using var any = scene.OpenShop();
+        var path = Path.GetRelativePath(Environment.CurrentDirectory, any.Database.GetDbConnection().DataSource);
+        var host = await scene.StartInstanceAsync(
+            static o => o.RunsRelay = false,
+            database: o => o.UseSqlite($"Data Source={path}"),
+            isPooled: false
+        );
+        await using var scope = host.Services.CreateAsyncScope();
+        var shop = scope.ServiceProvider.GetRequiredService<Shop>();
+
+        await shop
+            .Database.CreateExecutionStrategy()
+            .ExecuteAsync(async () =>
+            {
+                await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+                await shop.AddRecordAsync("orders", "k", "seed", ct: Ct);
+                await shop.SaveChangesAsync(Ct);
+                await transaction.CommitAsync(Ct);
+            });
+
+        Assert.Equal(1, await scene.CountAsync("RaftLogOutbox"));
+    }
+
+    [Fact]
     public async Task A_wait_that_times_out_names_the_rejection()
     {
         await using var scene = await Scene.StartAsync();
