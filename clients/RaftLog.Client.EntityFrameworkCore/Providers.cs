@@ -30,6 +30,11 @@ internal static class Providers
         || SqlServerNumberOf(error) == "-2"
         || WouldRetry(context.Database.CreateExecutionStrategy(), error);
 
+    /// <summary>True if the driver cannot send a value, and may therefore have closed its connection.</summary>
+    internal static bool IsUnwritableValue(Exception error) =>
+        error is ArgumentException or InvalidCastException or OverflowException or FormatException
+        || (error is DbException && error.Message.Contains("max_allowed_packet", StringComparison.Ordinal));
+
     /// <summary>True if a query waits for the rows of open transactions.</summary>
     internal static async Task<bool> HasLockingReadsAsync(this DbContext context, CancellationToken ct) =>
         context.IsSqlServer()

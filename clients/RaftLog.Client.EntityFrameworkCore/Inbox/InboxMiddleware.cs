@@ -109,6 +109,7 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
             catch (Exception e)
                 when (!attempt.IsRolledBack
                     && db.Database.GetDbConnection().State is ConnectionState.Closed or ConnectionState.Broken
+                    && !Failure.HasCause(e, Providers.IsUnwritableValue)
                 )
             {
                 Failure.Mark(e, KindOfOutage);

@@ -78,6 +78,26 @@ public class InboxFailureTests
     }
 
     [Fact]
+    public async Task A_statement_that_commits_implicitly_does_not_commit_the_mark()
+    {
+        Assert.SkipUnless(Scene.IsMySql, "Only MySQL commits implicitly.");
+        await using var scene = await Scene.StartAsync();
+        await SendAsync(scene, "first");
+        var attempts = 0;
+
+        await StartAsync(scene, async shop =>
+        {
+            if (Interlocked.Increment(ref attempts) > 1)
+                return;
+            await shop.Database.ExecuteSqlRawAsync("TRUNCATE TABLE Accounts", Ct);
+            throw new FormatException("The first attempt fails.");
+        });
+
+        await SendAsync(scene, "last");
+        Assert.Equal(["first", "last"], await scene.EffectsUntilAsync("last"));
+    }
+
+    [Fact]
     public async Task Two_clusters_with_the_same_names_keep_their_progress_apart()
     {
         await using var scene = await Scene.StartAsync();
@@ -193,6 +213,27 @@ public class InboxFailureTests
                     ? Task.CompletedTask
                     : throw (isConflict ? new DbUpdateConcurrencyException() : new Scene.BusyException()),
             static o => (o.AttemptsMax, o.RetryRules) = (1, [RetryRule.Skip<Exception>()])
+        );
+
+        Assert.Equal(["last"], await scene.EffectsUntilAsync("last"));
+    }
+
+    [Fact]
+    public async Task A_value_that_breaks_the_connection_counts_against_its_record()
+    {
+        Assert.SkipUnless(Scene.HasServer && !Scene.IsMySql, "needs RAFTLOG_POSTGRES");
+        await using var scene = await Scene.StartAsync();
+        await SendAsync(scene, "local time");
+        await SendAsync(scene, "last");
+
+        await StartAsync(
+            scene,
+            static shop =>
+            {
+                var zone = TimeSpan.FromHours(shop.Effects.Local.Single().Text == "last" ? 0 : 1);
+                return shop.Database.ExecuteSqlAsync($"SELECT {DateTimeOffset.UnixEpoch.ToOffset(zone)}", Ct);
+            },
+            static o => (o.AttemptsMax, o.RetryRules) = (1, [RetryRule.Skip<SystemException>()])
         );
 
         Assert.Equal(["last"], await scene.EffectsUntilAsync("last"));
