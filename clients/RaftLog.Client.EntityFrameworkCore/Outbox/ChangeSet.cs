@@ -12,8 +12,8 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 /// never reads them.
 /// </summary>
 /// <param name="context">The context.</param>
-/// <param name="ignoresTimes">True if the context may stamp new times before a repeat is compared.</param>
-internal sealed class ChangeSet(DbContext context, bool ignoresTimes)
+/// <param name="overridesSave">True if the context may stamp times and add audit rows before a save is seen.</param>
+internal sealed class ChangeSet(DbContext context, bool overridesSave)
 {
     internal static readonly ImmutableHashSet<object> NoEntities = ImmutableHashSet.Create<object>(
         ReferenceEqualityComparer.Instance
@@ -44,11 +44,16 @@ internal sealed class ChangeSet(DbContext context, bool ignoresTimes)
 
     internal int EntityCount => _states.Count - Incidental.Count(_states.ContainsKey);
 
+    /// <summary>True if the context tracks some of the entities after the save.</summary>
+    internal bool LeavesEntities => _states.Values.Any(static state => state != EntityState.Deleted);
+
     internal void Add(PendingRecord record)
     {
         Records.Enqueue(record);
         _unsettled++;
     }
+
+    internal bool Includes(object entity) => _states.ContainsKey(entity);
 
     internal void OnSettled()
     {
@@ -123,22 +128,21 @@ internal sealed class ChangeSet(DbContext context, bool ignoresTimes)
     }
 
     /// <summary>Returns the strongest evidence among the entities that a later save shares with this one.</summary>
-    internal (object Entity, Repeat Repeat) Compare(List<EntityEntry> shared, DbContextId other) =>
-        shared
+    internal (object Entity, Repeat Repeat) Compare(List<EntityEntry> shared, DbContext saving)
+    {
+        // Unrelated contexts may update one cached instance as a part of their graphs.
+        var mayBeUnrelated = saving.ContextId != _contextId && HasOtherWork(shared, saving);
+        return shared
             .Select(entry =>
-                // Unrelated contexts may update one cached instance as a part of their graphs.
-                other != _contextId
-                && shared.Count < EntityCount
-                && _states.GetValueOrDefault(entry.Entity) != EntityState.Added
+                mayBeUnrelated && _states.GetValueOrDefault(entry.Entity) != EntityState.Added
                     ? (entry.Entity, Repeat: Repeat.None)
-                    : (entry.Entity, Repeat: Compare(entry, other))
+                    : (entry.Entity, Repeat: Compare(entry, saving.ContextId))
             )
             .MaxBy(static each => each.Repeat);
+    }
 
     /// <summary>True if the context has stopped tracking all the entities that this save has stored.</summary>
-    internal bool IsCleared() =>
-        _states.Values.Any(static state => state != EntityState.Deleted)
-        && !context.TrackedEntities().Any(_states.ContainsKey);
+    internal bool IsCleared() => LeavesEntities && !context.TrackedEntities().Any(_states.ContainsKey);
 
     private void SetStates(Dictionary<object, EntityState> states)
     {
@@ -149,14 +153,30 @@ internal sealed class ChangeSet(DbContext context, bool ignoresTimes)
         _states = states;
     }
 
+    /// <summary>An override's audit rows are no work. They have no navigations, and each save adds new ones.</summary>
+    private bool HasOtherWork(List<EntityEntry> shared, DbContext saving)
+    {
+        var auditTypes = ChangesOf(saving)
+            .Where(each => overridesSave && each.State == EntityState.Added && !each.Navigations.Any())
+            .Select(static each => each.Entity.GetType())
+            .ToHashSet();
+        var known = Incidental.Union(shared.Select(static each => each.Entity));
+        return _states.Any(each =>
+            !known.Contains(each.Key) && (each.Value != EntityState.Added || !auditTypes.Contains(each.Key.GetType()))
+        );
+    }
+
     private Repeat Compare(EntityEntry entry, DbContextId other)
     {
-        // An owned entity may be a shared constant, is left out of a reload, and is marked for its owner's token.
+        // An owned entity may be a value that many owners use, and is marked for its owner's token.
+        var isOwned = entry.Metadata.IsOwned();
         if (
             _reloaded.Contains(entry.Entity)
-            || (entry.Metadata.IsOwned() && (other != _contextId || !_reloaded.IsEmpty || HasOnlyNewTokens(entry)))
+            || (isOwned && (other != _contextId || HasOnlyNewTokens(entry) || HasLostOwners()))
         )
             return Repeat.None;
+        if (isOwned && !_reloaded.IsEmpty)
+            return Repeat.Owned;
         var (before, now) = (_states.GetValueOrDefault(entry.Entity), entry.State);
 
         // Update finds the key that the database has generated for a rolled-back insert.
@@ -177,6 +197,14 @@ internal sealed class ChangeSet(DbContext context, bool ignoresTimes)
                 : property.ValueGenerated.HasFlag(ValueGenerated.OnUpdate);
     }
 
+    private bool HasLostOwners()
+    {
+        var owners = NoEntities.Union(
+            _values?.Where(static each => !each.Value.Entry.Metadata.IsOwned()).Select(static each => each.Key) ?? []
+        );
+        return !owners.IsEmpty && !context.TrackedEntities().Any(owners.Contains);
+    }
+
     private static IEnumerable<EntityEntry> ChangesOf(DbContext context) =>
         context
             .ChangeTracker.Entries()
@@ -190,5 +218,5 @@ internal sealed class ChangeSet(DbContext context, bool ignoresTimes)
         entry.State == EntityState.Modified
         && entry.Properties.All(static each => !each.IsModified || each.Metadata.IsConcurrencyToken);
 
-    private bool Differs(EntityValues values, EntityEntry entry) => values.Differ(entry, allowsStamps: ignoresTimes);
+    private bool Differs(EntityValues values, EntityEntry entry) => values.Differ(entry, allowsStamps: overridesSave);
 }

@@ -42,11 +42,13 @@ internal sealed class EntityValues(EntityEntry entry)
             );
     }
 
-    /// <summary>True if a property's original value is not its current one.</summary>
+    /// <summary>True if a property's original value is not its current one. One strategy stores no originals.</summary>
     private static bool HasDistinctOriginals(EntityEntry entry) =>
-        entry.Properties.Any(static each =>
-            !each.Metadata.GetValueComparer().Equals(each.OriginalValue, each.CurrentValue)
-        );
+        entry.Metadata.GetChangeTrackingStrategy() == ChangeTrackingStrategy.ChangingAndChangedNotifications
+            ? entry.Properties.Any(static each => !each.IsModified && !each.Metadata.IsKey())
+            : entry.Properties.Any(static each =>
+                !each.Metadata.GetValueComparer().Equals(each.OriginalValue, each.CurrentValue)
+            );
 
     private static bool IsVersion(IProperty property) =>
         property.IsConcurrencyToken

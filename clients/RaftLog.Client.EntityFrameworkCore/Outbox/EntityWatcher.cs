@@ -8,13 +8,20 @@ internal sealed class EntityWatcher(PendingRecords pending)
 {
     private EntityValues? _beforeWithdrawal;
 
+    /// <summary>The save's detections of changes. The first finds what the application has added to navigations.</summary>
+    private (int Begun, int Ended) _detections;
+
     /// <summary>The entities that the interceptors of the last save have added.</summary>
     internal ImmutableHashSet<object> Incidental { get; private set; } = ChangeSet.NoEntities;
 
     /// <summary>Subscribes again, because a pool removes the handlers.</summary>
     internal void BeginSave(ChangeTracker tracker)
     {
-        Incidental = ChangeSet.NoEntities;
+        (Incidental, _detections) = (ChangeSet.NoEntities, default);
+        tracker.DetectingAllChanges -= OnDetecting;
+        tracker.DetectingAllChanges += OnDetecting;
+        tracker.DetectedAllChanges -= OnDetected;
+        tracker.DetectedAllChanges += OnDetected;
         tracker.StateChanging -= OnStateChanging;
         tracker.StateChanging += OnStateChanging;
         tracker.StateChanged -= OnStateChanged;
@@ -25,9 +32,15 @@ internal sealed class EntityWatcher(PendingRecords pending)
 
     private static bool IsChange(EntityState state) => state is not (EntityState.Unchanged or EntityState.Detached);
 
+    private void OnDetecting(object? sender, DetectChangesEventArgs e) => _detections.Begun++;
+
+    private void OnDetected(object? sender, DetectedChangesEventArgs e) => _detections.Ended++;
+
     private void OnTracked(object? sender, EntityTrackedEventArgs e)
     {
-        if (pending.IsInSave && e.Entry.State == EntityState.Added && e.Entry.Metadata.Name != OutboxTable.Name)
+        if (!pending.IsInSave || _detections is (1, 0))
+            return;
+        if (e.Entry.State == EntityState.Added && e.Entry.Metadata.Name != OutboxTable.Name)
             Incidental = Incidental.Add(e.Entry.Entity);
     }
 

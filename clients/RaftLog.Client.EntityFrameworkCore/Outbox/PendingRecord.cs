@@ -84,7 +84,7 @@ internal sealed class PendingRecord(Row row, DbContextId contextId)
         repeat
         >= (
             Loss == RecordLoss.OutcomeUnknown ? Repeat.Retry
-            : IsEvent ? Repeat.Entity
+            : IsEvent ? Repeat.Owned
             : Repeat.Values
         );
 }

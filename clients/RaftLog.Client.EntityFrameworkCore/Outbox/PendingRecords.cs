@@ -101,11 +101,8 @@ internal sealed class PendingRecords(DbContext context)
             FollowsSavepoint = CurrentTransaction?.Equals(_transactionWithSavepoint) == true,
         };
 
-        // A delegate can fail before its save or transaction begins.
         if (record.AddedIn.Failures > 0)
-            _records
-                .Find(each => record.AddedIn.IsRetryOf(each.AddedIn) && OutboxTable.HaveSameKey(each.Row, row))
-                ?.IsRepeated = true;
+            Supersede(record);
         _records.Add(record);
         AwaitsCommit = true;
         if (IsInSave)
@@ -383,6 +380,24 @@ internal sealed class PendingRecords(DbContext context)
             _dropped.Add(record.Row, transaction);
     }
 
+    /// <summary>
+    /// Handles the record with the same key from an earlier run of the strategy's delegate, which can fail before its
+    /// save or transaction begins.
+    /// </summary>
+    private void Supersede(PendingRecord record)
+    {
+        var earlier = _records.Find(each =>
+            record.AddedIn.IsRetryOf(each.AddedIn) && OutboxTable.HaveSameKey(each.Row, record.Row)
+        );
+        earlier?.IsRepeated = true;
+
+        // Without entities, nothing has shown whether the context was cleared, and it regards nothing as saved.
+        if (earlier is not { IsRolledBack: true } || earlier.Saves.Exists(static each => each.LeavesEntities))
+            return;
+        EntryOf(earlier).State = EntityState.Detached;
+        Prune();
+    }
+
     /// <summary>Adds the records of interceptors that no <see cref="SaveScopeInterceptor"/> encloses.</summary>
     private void CollectAdded() =>
         _records.FindAll(static each => each is { IsAttempted: false, IsCollected: false }).ForEach(Collect);
@@ -508,7 +523,7 @@ internal sealed class PendingRecords(DbContext context)
             work.Transaction.Equals(_attempt.Transaction) && HasRolledBack(work.Transaction);
     }
 
-    private Attempt NewSave() => new(CurrentTransaction, new ChangeSet(context, ignoresTimes: _overridesSave));
+    private Attempt NewSave() => new(CurrentTransaction, new ChangeSet(context, _overridesSave));
 
     /// <param name="Transaction">The transaction in which it ran; null for none.</param>
     /// <param name="Changes">The application's changes; null for a transaction without a save so far.</param>

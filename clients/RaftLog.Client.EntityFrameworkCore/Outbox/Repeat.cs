@@ -6,6 +6,9 @@ internal enum Repeat
     /// <summary>The entity was reloaded, or is only a shared part of other work.</summary>
     None,
 
+    /// <summary>An owned entity still has its change, because a reload of its owner leaves it out.</summary>
+    Owned,
+
     /// <summary>The entity is saved with other values.</summary>
     Entity,
 

@@ -47,7 +47,7 @@ internal sealed class RepeatCheck(DbContext context, IEnumerable<PendingRecord> 
     /// <summary>Returns the lost records that the repeat needs and has.</summary>
     private List<PendingRecord> FindReplaced(ChangeSet save, List<EntityEntry> shared)
     {
-        var (entity, repeat) = save.Compare(shared, context.ContextId);
+        var (entity, repeat) = save.Compare(shared, context);
         var needed = save.Records.Where(each => each.IsLostIn(context.ContextId) && each.IsNeededBy(repeat)).ToList();
 
         // To discard records is a decision, unless a retry loop then adds only some of them again.
@@ -69,15 +69,16 @@ internal sealed class RepeatCheck(DbContext context, IEnumerable<PendingRecord> 
                 $"A {entity.GetType().Name} would be saved without a record for topic {OutboxTable.TopicOf(first.Row)}, which an earlier save of it had, and which was dropped or rolled back. Call ChangeTracker.Clear(), and repeat all the work with new entities. If it needs no such record, reload it first."
             )
             : replaced;
-    }
 
-    /// <summary>A record that the work adds again may have a new time or id.</summary>
-    private Likeness LikenessOf(PendingRecord record) =>
-        !record.IsEvent ? Likeness.Topic
-        : record.ContextId == context.ContextId
-        && (record.IsCollected || record.PrecedesTransaction || record.PrecedesSavepoint)
-            ? Likeness.Content
-        : Likeness.Key;
+        // A record that the work adds again may have a new time or id. So may the event of a reloaded owner.
+        Likeness LikenessOf(PendingRecord record) =>
+            !record.IsEvent ? Likeness.Topic
+            : repeat == Repeat.Owned ? Likeness.Key
+            : record.IsCollected ? Likeness.Content
+            : record.ContextId == context.ContextId && (record.PrecedesTransaction || record.PrecedesSavepoint)
+                ? Likeness.Content
+            : Likeness.Key;
+    }
 
     /// <summary>Counts the records that are like a record.</summary>
     private sealed class RecordCounts(IEnumerable<PendingRecord> records)

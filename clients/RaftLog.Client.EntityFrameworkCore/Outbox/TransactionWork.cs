@@ -46,6 +46,7 @@ internal sealed class TransactionWork(DbContext context, object transaction)
             && (
                 earlier._trackedEntity is { } sample
                     ? context.TrackedEntities().Any(each => each == sample)
+                        && !context.TrackedEntities().All(record.Saves[^1].Includes)
                     : entities == 0
             );
     }

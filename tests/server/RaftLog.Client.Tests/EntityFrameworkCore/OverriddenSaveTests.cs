@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using RaftLog.Client.EntityFrameworkCore;
 using RaftLog.Client.Tests.EntityFrameworkCore.Model;
@@ -21,6 +22,21 @@ public class OverriddenSaveTests
 
             (conflicting.State, shop.BeforeSave) = (EntityState.Detached, null);
             shop.DiscardRecords();
+        });
+
+    [Fact]
+    public Task An_audit_row_does_not_hide_that_another_context_repeats_an_update() =>
+        RunAsync(async shop =>
+        {
+            await using var first = new OverridingShop((DbContextOptions<Shop>)shop.GetService<IDbContextOptions>());
+            var account = first.Update(new Account { Id = 1 }).Entity;
+            first.BeforeSave = () => Task.WhenAll(AuditAsync(first), Faults.AddRecordAsync(first, 1));
+            await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => first.SaveChangesAsync(Ct));
+
+            shop.Update(account);
+            shop.BeforeSave = () => AuditAsync(shop);
+
+            static Task AuditAsync(Shop each) => each.AddRangeAsync(new Effect { Text = "audit" });
         });
 
     /// <summary>Checks that the save after the work is rejected.</summary>

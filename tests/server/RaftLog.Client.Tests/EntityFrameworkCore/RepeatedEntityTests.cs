@@ -23,6 +23,105 @@ public class RepeatedEntityTests
         FailedSave,
     }
 
+    /// <summary>A change to a part of an aggregate.</summary>
+    public enum Part
+    {
+        ChangedOwned,
+        ReplacedOwned,
+        AddedChild,
+    }
+
+    [Theory]
+    [InlineData(Part.ChangedOwned)]
+    [InlineData(Part.ReplacedOwned)]
+    [InlineData(Part.AddedChild)]
+    public Task A_part_that_its_aggregates_reload_has_kept_needs_a_new_event(Part part) =>
+        RunAsync([part == Part.AddedChild ? "k:1" : "k:2"], async (shop, other) =>
+        {
+            var customer = shop.Add(new Customer());
+            await shop.SaveChangesAsync(Ct);
+            await other.Set<Customer>().ExecuteUpdateAsync(static set => set.SetProperty(each => each.Version, 9), Ct);
+            customer.Entity.Version++;
+            if (part == Part.ChangedOwned)
+                customer.Entity.Address.City = "Bergen";
+            else if (part == Part.ReplacedOwned)
+                customer.Entity.Address = new() { City = "Bergen" };
+            else
+                customer.Entity.Contacts.Add(new());
+            _faults.Events.Enqueue(1);
+            await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => shop.SaveChangesAsync(Ct));
+            await customer.ReloadAsync(Ct);
+            shop.DiscardRecords();
+
+            var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
+
+            Assert.Contains("would be saved without a record", failure.Message, StringComparison.Ordinal);
+            _faults.Events.Enqueue(part == Part.AddedChild ? 1 : 2);
+            await shop.SaveChangesAsync(Ct);
+        });
+
+    [Fact]
+    public Task A_new_entity_may_own_the_value_of_a_failed_one() => RunAsync(["k:2"], async (shop, _) =>
+        {
+            var address = shop.Add(new Customer()).Entity.Address;
+            _faults.Events.Enqueue(1);
+            _faults.Next = Fault.Statement;
+            await Assert.ThrowsAsync<DbUpdateException>(() => shop.SaveChangesAsync(Ct));
+
+            shop.ChangeTracker.Clear();
+            shop.Add(new Customer { Address = address });
+            _faults.Events.Enqueue(2);
+
+            await shop.SaveChangesAsync(Ct);
+        });
+
+    [Fact]
+    public Task An_entity_without_original_values_can_be_updated_in_a_transaction() =>
+        RunAsync(["k:1"], async (shop, _) =>
+        {
+            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            var gauge = shop.Add(new Gauge()).Entity;
+            await shop.SaveChangesAsync(Ct);
+
+            gauge.Level++;
+            await Faults.AddRecordAsync(shop, 1);
+            await shop.SaveChangesAsync(Ct);
+            await transaction.CommitAsync(Ct);
+        });
+
+    [Fact]
+    public Task Another_event_of_the_key_does_not_replace_a_lost_one_in_another_context() =>
+        RunAsync([], async (first, second) =>
+        {
+            var account = first.Add(new Account { Id = 1 }).Entity;
+            _faults.Events.Enqueue(1);
+            _faults.Next = Fault.Statement;
+            await Assert.ThrowsAsync<DbUpdateException>(() => first.SaveChangesAsync(Ct));
+
+            second.Add(account);
+            _faults.Events.Enqueue(2);
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => second.SaveChangesAsync(Ct));
+        });
+
+    [Fact]
+    public Task A_retry_replaces_the_record_of_a_deletion_that_was_rolled_back() =>
+        RunAsync(["k:2"], async (shop, other) =>
+        {
+            if (++_attempts == 1)
+            {
+                other.Add(new Account { Id = 1 });
+                await other.SaveChangesAsync(Ct);
+            }
+
+            shop.ChangeTracker.Clear();
+            shop.Remove(await shop.Accounts.SingleAsync(Ct));
+            await Faults.AddRecordAsync(shop, _attempts);
+            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            await shop.SaveChangesAsync(Ct);
+            await (_attempts == 1 ? throw new TimeoutException() : transaction.CommitAsync(Ct));
+        });
+
     [Theory]
     [InlineData(Ending.Rollback, false)]
     [InlineData(Ending.Rollback, true)]
@@ -173,6 +272,21 @@ public class RepeatedEntityTests
             await Faults.AddRecordAsync(second, 1);
 
             Assert.Equal(2, await second.SaveChangesAsync(Ct));
+        });
+
+    [Fact]
+    public Task A_rolled_back_batch_can_be_saved_row_by_row() => RunAsync(["k:1"], async (shop, _) =>
+        {
+            Account[] accounts = [new() { Id = 1 }, new() { Id = 2 }];
+            foreach (var count in (int[])[2, 1])
+            {
+                shop.ChangeTracker.Clear();
+                await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+                shop.AddRange(accounts[..count]);
+                await Task.WhenAll(accounts[..count].Select(each => Faults.AddRecordAsync(shop, each.Id)));
+                await shop.SaveChangesAsync(Ct);
+                await (count == 1 ? transaction.CommitAsync(Ct) : transaction.RollbackAsync(Ct));
+            }
         });
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Microsoft.EntityFrameworkCore;
 using RaftLog.Client.EntityFrameworkCore;
 
@@ -15,6 +16,10 @@ internal class Shop(DbContextOptions<Shop> options) : DbContext(options)
         var account = modelBuilder.Entity<Account>();
         account.Property(static each => each.Id).ValueGeneratedNever();
         account.Property(static each => each.Version).IsConcurrencyToken();
+        var customer = modelBuilder.Entity<Customer>();
+        customer.Property(static each => each.Version).IsConcurrencyToken();
+        customer.OwnsOne(static each => each.Address);
+        modelBuilder.Entity<Gauge>().HasChangeTrackingStrategy(ChangeTrackingStrategy.ChangingAndChangedNotifications);
         modelBuilder.AddOutboxTables().AddInboxTable();
     }
 }
@@ -35,4 +40,47 @@ internal sealed class Account
     public string Entries { get; set; } = "";
 
     public Guid Version { get; set; }
+}
+
+/// <summary>An aggregate, whose parts a reload leaves as they are.</summary>
+internal sealed class Customer
+{
+    public int Id { get; set; }
+
+    public int Version { get; set; }
+
+    public Address Address { get; set; } = new();
+
+    public List<Contact> Contacts { get; } = [];
+}
+
+internal sealed class Address
+{
+    public string City { get; set; } = "Oslo";
+}
+
+internal sealed class Contact
+{
+    public int Id { get; set; }
+}
+
+/// <summary>A row whose original values EF Core does not store.</summary>
+internal sealed class Gauge : INotifyPropertyChanging, INotifyPropertyChanged
+{
+    public event PropertyChangingEventHandler? PropertyChanging;
+
+    public event PropertyChangedEventHandler? PropertyChanged;
+
+    public int Id { get; set; }
+
+    public int Level
+    {
+        get;
+        set
+        {
+            PropertyChanging?.Invoke(this, new(nameof(Level)));
+            field = value;
+            PropertyChanged?.Invoke(this, new(nameof(Level)));
+        }
+    }
 }

@@ -68,6 +68,9 @@ internal sealed class Faults : DbCommandInterceptor, ISaveChangesInterceptor
 
     private async Task BeginSaveAsync(DbContext context)
     {
+        // As when it lists the entities for their events.
+        if (Events.Count > 0)
+            context.ChangeTracker.DetectChanges();
         while (Events.TryDequeue(out var unit))
             await AddRecordAsync(context, unit);
         if (Next == Fault.Validation)
