@@ -8,7 +8,7 @@ internal sealed class EntityWatcher(PendingRecords pending)
 {
     private EntityValues? _beforeWithdrawal;
 
-    /// <summary>The save's detections of changes. The first finds what the application has added to navigations.</summary>
+    /// <summary>The save's detections of changes. The first finds the application's additions to navigations.</summary>
     private (int Begun, int Ended) _detections;
 
     /// <summary>The entities that the interceptors of the last save have added.</summary>

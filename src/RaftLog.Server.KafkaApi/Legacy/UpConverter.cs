@@ -5,7 +5,7 @@ namespace RaftLog.Server.KafkaApi.Legacy;
 
 /// <summary>Converts one produced message set to one record batch. Never throws on bad input.</summary>
 /// <param name="decompressedBytesMax">The limit on the size of all messages after decompression.</param>
-/// <param name="nowMs">The timestamp for a message without one, which a lookup by time would take for the oldest.</param>
+/// <param name="nowMs">The timestamp for a message without one, which a lookup by time would pass over.</param>
 internal sealed class UpConverter(int decompressedBytesMax, long nowMs)
 {
     private readonly RecordBatchBuilder _batch = new();

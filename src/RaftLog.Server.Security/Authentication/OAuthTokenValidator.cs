@@ -139,7 +139,7 @@ internal sealed class OAuthTokenValidator : IDisposable
 
     private static TokenVerdict Postpone(string problem) => Reject(problem) with { IsPostponed = true };
 
-    /// <summary>Returns the value or the items of the claim. A claim's own name may contain dots, as a URL does.</summary>
+    /// <summary>Returns the claim's value or items. A claim's own name may contain dots, as a URL does.</summary>
     private List<JsonElement> GroupsOf(JsonWebToken token)
     {
         if (_options.GroupsClaim is not { } name)
