@@ -125,7 +125,8 @@ public class MirrorSchemaTests
         await RegisterAsync(pair.Source, "money", "Coins");
         await pair.AtTarget.DoAsync("mirror promote kafka --yes");
 
-        Assert.Equal("""["money"]""", await ReadAsync(pair.Target, "subjects"));
+        // The archive stays live, because orders-value still referenced it when it was replaced.
+        Assert.Equal("""["money","replaced.money"]""", await ReadAsync(pair.Target, "subjects"));
         var kept = (await SendAsync(pair.Target, HttpMethod.Get, $"schemas/ids/{id}")).GetProperty("references")[0];
         var target = $"subjects/{kept.GetProperty("subject")}/versions/{kept.GetProperty("version")}?deleted=true";
         Assert.Equal(old, IdOf(await SendAsync(pair.Target, HttpMethod.Get, target)));

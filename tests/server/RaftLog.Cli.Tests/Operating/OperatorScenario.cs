@@ -23,6 +23,10 @@ internal static class OperatorScenario
             ["txn abort"] = new() { Prepare = OpenTransactionAsync },
             ["user passwd"] = new() { Prepare = After("user add alice", "secret\n") },
             ["user remove"] = new() { Prepare = After("user add alice", "secret\n") },
+            ["acl check"] = new()
+            {
+                Prepare = After("acl add --user alice --producer --operation read --topic orders"),
+            },
             ["acl remove"] = new() { Prepare = After("acl add --user alice --producer --topic orders") },
             ["quota unset"] = new() { Prepare = After("quota set --user alice producer_byte_rate=1MiB") },
             ["bench produce"] = new() { More = ["--records", "50"] },
