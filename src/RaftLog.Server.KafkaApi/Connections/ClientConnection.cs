@@ -254,6 +254,18 @@ internal sealed class ClientConnection
             {
                 _frames.ContentBytesMax = RequestBytesMax;
                 var status = _frames.TryRead(ref buffer, out var frame, out var contentBytes);
+
+                // Unlike a request, a raw SASL token can be empty.
+                if (
+                    status == FrameStatus.InvalidLength
+                    && contentBytes == 0
+                    && Client.Sasl is { ExpectsRawToken: true }
+                )
+                {
+                    buffer = buffer.Slice(FrameReader.PrefixBytes);
+                    status = FrameStatus.Done;
+                }
+
                 if (status != FrameStatus.Done && DetectForeignProtocol(buffer) is { } foreign)
                 {
                     Reject(ProtocolViolation.Foreign(foreign, Client));
