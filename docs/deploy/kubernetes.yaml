@@ -169,6 +169,8 @@ spec:
             - name: RAFTLOG__NODE__RACK
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
+            # Kerberos needs a writable folder for its replay cache.
+            - { name: KRB5RCACHEDIR, value: /tmp }
           ports:
             - { name: kafka, containerPort: 9092 }
             - { name: brokers, containerPort: 9093 }

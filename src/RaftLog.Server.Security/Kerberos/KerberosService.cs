@@ -19,6 +19,7 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
         {
             var credential = Gss.AcquireCredential(keytab, options.ServiceName);
             _ = Gss.ReleaseCredential(out _, ref credential);
+            RequireReplayCache(section);
             return new(keytab, options.ServiceName, new(options.PrincipalRules));
         }
         catch (GssException e)
@@ -32,6 +33,33 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
         {
             throw new BrokerStartException(
                 $"{section}.keytab: GSSAPI needs Linux and MIT Kerberos ({Gss.Library}). Install libgssapi-krb5-2 or krb5-libs.",
+                e
+            );
+        }
+    }
+
+    /// <summary>The library opens its replay cache only for the first ticket, and would reject every one.</summary>
+    private static void RequireReplayCache(string section)
+    {
+        // These variables choose another kind of cache.
+        if (
+            (
+                Environment.GetEnvironmentVariable("KRB5RCACHENAME")
+                ?? Environment.GetEnvironmentVariable("KRB5RCACHETYPE")
+            )
+            is not null
+        )
+            return;
+        var folder = Environment.GetEnvironmentVariable("KRB5RCACHEDIR") ?? "/var/tmp";
+        try
+        {
+            File.Create(Path.Combine(folder, $"raftlog-{Path.GetRandomFileName()}"), 1, FileOptions.DeleteOnClose)
+                .Dispose();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new BrokerStartException(
+                $"{section}: Kerberos cannot write its replay cache in {folder}. Set the variable KRB5RCACHEDIR to a writable folder.",
                 e
             );
         }

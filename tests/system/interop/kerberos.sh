@@ -77,6 +77,8 @@ check "raftlog authenticates with the ticket cache" writes
 check "kcat authenticates" expect '^first$' rdkafka -C -t orders -e -q
 check "kcat authenticates with raw tokens, as for Kafka 0.10" expect '^first$' \
   rdkafka -C -t orders -e -q -X api.version.request=false -X broker.version.fallback=0.10.0
+check "kafka-python authenticates, with an empty raw token" /usr/bin/python3 -c "import kafka, sys
+kafka.KafkaProducer(bootstrap_servers=sys.argv[1], security_protocol='SASL_PLAINTEXT', sasl_mechanism='GSSAPI').partitions_for('orders')" "$bootstrap"
 
 java_lists() {
   cat >"$work/java.properties" <<END
@@ -122,6 +124,8 @@ has_stale_keytab() { start_kerberos stale && rejects 'another key version' raftl
 check "a keytab without the current key is named as the cause" has_stale_keytab
 check "a keytab without the service's key stops the start" rejects 'kerberos.keytab: .* has no readable key of kafka/HOST' \
   timeout 30 "$broker" --config "$work/broker.yaml" --set listeners.0.sasl.kerberos.keytab="$work/anna.keytab" --set node.dataDir="$work/unused"
+check "a replay cache that cannot be written stops the start" rejects 'cannot write its replay cache' env KRB5RCACHEDIR="$work/missing" \
+  timeout 30 "$broker" --config "$work/broker.yaml" --set node.dataDir="$work/unused"
 
 preload=$(faketime now printenv LD_PRELOAD)
 # ahead OFFSET: restarts the broker with its clock ahead.

@@ -98,6 +98,8 @@ spec:
             - name: RAFTLOG__NODE__RACK
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
+            # Kerberos needs a writable folder for its replay cache.
+            - { name: KRB5RCACHEDIR, value: /tmp }
             # The following variables configure the raftlog command for kubectl exec.
             - { name: RAFTLOG_ADMIN_URL, value: "{{ $scheme }}://localhost:9644" }
             {{- if .Values.tls.secret }}
