@@ -12,6 +12,9 @@ internal sealed class GssapiConversation(string service) : ISaslConversation, ID
 
     private const byte NoSecurityLayer = 1;
 
+    /// <summary>The system blocks while it asks the KDC, so a hung KDC may get only one thread of the pool.</summary>
+    private static readonly SemaphoreSlim TicketRequests = new(1);
+
     private readonly NegotiateAuthentication _context = new(
         new NegotiateAuthenticationClientOptions
         {
@@ -27,8 +30,18 @@ internal sealed class GssapiConversation(string service) : ISaslConversation, ID
 
     internal string NoResponseMessage => $"The KDC returned no ticket for {service}";
 
-    /// <remarks>The system blocks while it asks the KDC for a ticket.</remarks>
-    public ValueTask<byte[]> BeginAsync(CancellationToken ct) => new(Task.Run(GetTicket, ct));
+    public async ValueTask<byte[]> BeginAsync(CancellationToken ct)
+    {
+        await TicketRequests.WaitAsync(ct).ConfigureAwait(false);
+        try
+        {
+            return await Task.Run(GetTicket, ct).ConfigureAwait(false);
+        }
+        finally
+        {
+            TicketRequests.Release();
+        }
+    }
 
     public byte[]? EvaluateChallenge(ReadOnlySpan<byte> token)
     {
