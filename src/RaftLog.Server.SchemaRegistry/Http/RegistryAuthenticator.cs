@@ -21,7 +21,8 @@ internal sealed class RegistryAuthenticator(IClientTls? tls, SaslListenerSetting
     internal const string Listener = "schemaRegistry";
 
     private bool AcceptsPasswords =>
-        sasl?.Mechanisms.Any(static mechanism => mechanism != SaslMechanisms.OAuthBearer) == true;
+        sasl?.Mechanisms.Any(static mechanism => mechanism is not (SaslMechanisms.OAuthBearer or SaslMechanisms.Gssapi))
+        == true;
 
     /// <summary>Adds a <c>WWW-Authenticate</c> header for each scheme that the listener accepts.</summary>
     internal void Challenge(HttpResponse response)
@@ -70,7 +71,9 @@ internal sealed class RegistryAuthenticator(IClientTls? tls, SaslListenerSetting
             ),
             _ => throw new RegistryException(
                 RegistryError.Unauthenticated,
-                $"Unauthorized. Send {(AcceptsPasswords ? "the name and password of a cluster user (HTTP Basic)" : "a bearer token")}."
+                AcceptsPasswords ? "Unauthorized. Send the name and password of a cluster user (HTTP Basic)."
+                    : sasl.Tokens is not null ? "Unauthorized. Send a bearer token."
+                    : "Unauthorized. The registry's listener accepts only Kerberos, which the registry does not. Set schemaRegistry.listener to one with another mechanism."
             ),
         };
         var exchange = new SaslAuthenticator(

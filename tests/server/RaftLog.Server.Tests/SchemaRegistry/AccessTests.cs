@@ -1,17 +1,30 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Http;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 using RaftLog.Client.SchemaRegistry;
 using RaftLog.Protocol;
 using RaftLog.Server.Configuration;
+using RaftLog.Server.SchemaRegistry.Http;
+using RaftLog.Server.Security.Authentication;
 using RaftLog.Testing;
 
 namespace RaftLog.Server.Tests.SchemaRegistry;
 
 public class AccessTests
 {
+    [Fact]
+    public void A_Kerberos_listener_accepts_no_password()
+    {
+        var response = new DefaultHttpContext().Response;
+
+        new RegistryAuthenticator(tls: null, new([SaslMechanisms.Gssapi]), static _ => true).Challenge(response);
+
+        Assert.Empty(response.Headers);
+    }
+
     [Fact]
     public async Task Subjects_have_the_acls_of_their_topics_and_changes_are_audited()
     {
