@@ -64,6 +64,8 @@ internal static class AccessRules
         {
             _ when acl.Principal.Split(':', 2) is not (["User", not ""] or ["Group", not ("" or "*")]) =>
                 $"The principal is '{acl.Principal}'. Write User:NAME, Group:NAME, or User:* for every user.",
+            _ when acl.Principal.Split(':', 3) is ["User", "Group", var group] =>
+                $"The principal is '{acl.Principal}', which names a user. For a group, write Group:{group}, or use --user-group.",
             { Host: not StandardAcl.AnyHost } when !IsAddress(acl.Host) =>
                 $"The host '{acl.Host}' is not an IP address. Write one IP address, or * for every address.",
             _ when Operations.TryGetValue(acl.Resource, out var valid) && !valid.Contains(acl.Operation) =>

@@ -396,6 +396,7 @@ public class ResourceFileTests(LiveCluster shared)
     }
 
     [Theory]
+    [InlineData("acls: [{ principal: 'User:Group:a', operation: read, resource: topic, name: t }]", "write Group:a")]
     [InlineData("acls: [{ principal: 'user:nobody', operation: read, resource: topic, name: t }]", "Write User:NAME")]
     [InlineData("quotas: [{ user: 'User:nobody', limits: { request_percentage: 1 } }]", "Omit the prefix")]
     [InlineData("quotas: [{ clientId: '*', limits: { request_percentage: 1 } }]", "not a wildcard")]
