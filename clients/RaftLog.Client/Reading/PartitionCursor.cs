@@ -34,7 +34,14 @@ internal sealed class PartitionCursor(int partition, long next, long end)
     )
     {
         var records = response.Records.Bytes;
-        if (RecordBatch.ReadFrame(records.Span, out _) == OperationStatus.Done)
+        var frame = RecordBatch.ReadFrame(records.Span, out _);
+        if (frame == OperationStatus.InvalidData && !IsAtEnd)
+            return new Problem(
+                ErrorCode.UnsupportedForMessageFormat,
+                leader.ToString(),
+                $"Partition {partition} has a message format from before Kafka 0.11 at offset {Next}, or is corrupt there. Read it with another client, such as kcat."
+            );
+        if (frame == OperationStatus.Done)
             Rotation.MoveToEnd();
         var aborted = response.AbortedTransactions is { Count: > 0 } transactions
             ? new AbortedBatches(transactions)
