@@ -43,6 +43,8 @@ internal static class MemberCauses
                 caughtUp.Add(own);
             else if (behind.FindAll(static each => each.Fetches?.IsDenied == true) is [_, ..] denied)
                 causes.Add(Denied(denied));
+            else if (behind.FindAll(IsReaderTooOld) is [_, ..] unreadable)
+                causes.Add(TooOld(unreadable));
             else if (throttled.Find(each => each.Throttle.Client == own[0].Client) is { } quota)
                 causes.Add(quota.ToCause(group.Snapshot, isClientKnown: true));
             else if (poisoned.Count > 0)
@@ -79,6 +81,22 @@ internal static class MemberCauses
                 ? $"The member's user belongs to {group}, which an ACL denies Read. Remove that ACL, or the user from the group."
                 : "Allow the member's principal Read on the topic, or remove the deny ACL. The audit log names the principal.",
             $"raftlog acl list --topic {ShellArgument(denied[0].After.Topic)}"
+        );
+
+    private static bool IsReaderTooOld(GroupPartitionProgress position) =>
+        position.Readers.Any(each => each.IsTooOld && (position.Client is null || each.Client == position.Client));
+
+    private static Cause TooOld(List<GroupPartitionProgress> unreadable) =>
+        new(
+            Severity.Error,
+            "fetchVersionTooOld",
+            $"{Capitalize(ConsumerName(unreadable[0]))} uses a Fetch version that cannot carry the next records of {Names(unreadable)}.",
+            [
+                "The records use zstd, or the topic has message.downconversion.enable=false.",
+                .. unreadable.Take(ListedMax).Select(DescribeLag),
+            ],
+            "Upgrade the consumer, or let it negotiate its versions. Until then, set the topic's compression.type to another codec for new records.",
+            $"raftlog topic describe {ShellArgument(unreadable[0].After.Topic)}"
         );
 
     /// <summary>

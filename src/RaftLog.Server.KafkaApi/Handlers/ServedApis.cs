@@ -76,6 +76,7 @@ internal static class ServedApis
                 services.Cluster,
                 services.Blocking,
                 services.Quotas,
+                services.Taps,
                 services.Fetch,
                 services.Time,
                 services.Logger

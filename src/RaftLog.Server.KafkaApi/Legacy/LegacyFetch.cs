@@ -9,6 +9,7 @@ using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.KafkaApi.Fetch;
 using RaftLog.Server.KafkaApi.Quotas;
 using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.KafkaApi.Taps;
 using RaftLog.Server.Security;
 
 namespace RaftLog.Server.KafkaApi.Legacy;
@@ -22,6 +23,7 @@ internal sealed partial class LegacyFetch(
     IClusterMetadata cluster,
     IBlockingThreads blocking,
     ClientQuotas quotas,
+    TrafficTaps taps,
     FetchOptions options,
     TimeProvider time,
     ILogger logger
@@ -193,6 +195,12 @@ internal sealed partial class LegacyFetch(
         if (error == ErrorCode.None)
             return error;
         context.RecordError(error);
+        if (taps.AreOpen && cluster.Image.TryGetTopic(partition.Partition.Topic, out var topic))
+            taps.Fetched(
+                ClientName.Of(context),
+                topic.GroupOf(partition.Partition.Partition),
+                new(partition.Position, HasRecords: false, error, DeniedGroup: null)
+            );
         var reason = error switch
         {
             ErrorCode.UnsupportedVersion =>

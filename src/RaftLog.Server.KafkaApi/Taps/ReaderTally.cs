@@ -8,11 +8,13 @@ namespace RaftLog.Server.KafkaApi.Taps;
 /// <param name="Times">The number of fetches that returned records at that offset.</param>
 /// <param name="IsDenied">True if the ACLs denied the last fetch. Earlier releases do not report denials.</param>
 /// <param name="DeniedGroup">The client's group whose ACL denied it, if any.</param>
+/// <param name="IsTooOld">True if a fetch failed because its version cannot carry the records.</param>
 internal sealed record ReaderTally(
     ClientName Client,
     long Offset,
     long? RepeatedOffset,
     int Times,
     bool IsDenied = false,
-    string? DeniedGroup = null
+    string? DeniedGroup = null,
+    bool IsTooOld = false
 );

@@ -90,10 +90,12 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
 
         private readonly Dictionary<long, int> _served = [];
         private FetchOutcome _last;
+        private bool _isTooOld;
 
         internal void Fetched(in FetchOutcome outcome)
         {
             _last = outcome;
+            _isTooOld |= outcome.Error is ErrorCode.UnsupportedCompressionType or ErrorCode.UnsupportedVersion;
             if (
                 outcome.HasRecords && (_served.TryGetValue(outcome.Offset, out var times) || _served.Count < OffsetsMax)
             )
@@ -107,7 +109,15 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
                 .ThenBy(static each => each.Key)
                 .FirstOrDefault();
             var isDenied = _last.Error == ErrorCode.TopicAuthorizationFailed;
-            return new ReaderTally(name, _last.Offset, times > 1 ? offset : null, times, isDenied, _last.DeniedGroup);
+            return new ReaderTally(
+                name,
+                _last.Offset,
+                times > 1 ? offset : null,
+                times,
+                isDenied,
+                _last.DeniedGroup,
+                _isTooOld
+            );
         }
     }
 }

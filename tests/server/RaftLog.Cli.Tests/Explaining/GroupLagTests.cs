@@ -1,5 +1,7 @@
 using RaftLog.Cli.Tests.Operating;
 using RaftLog.Primitives;
+using RaftLog.Protocol.Messages;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Cli.Tests.Explaining;
 
@@ -105,6 +107,31 @@ public class GroupLagTests(LiveCluster live)
             StringComparison.Ordinal
         );
         Assert.Contains("describe", (await scene.Shell.DoAsync(seen.Command)).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_legacy_consumer_that_cannot_read_its_next_batch()
+    {
+        await using var open = await LiveCluster.StartAsync(1, allowsEveryoneIfNoAcl: true);
+        var scene = new CliScenario(open);
+        await scene.DoAsync("topic create orders -p 1");
+        await scene.Shell.DoAsync($"produce {scene.Orders} -z zstd", new string('x', 1000));
+        await open.Client.Admin.AlterGroupOffsetsAsync(
+            scene.Billing,
+            new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 0 },
+            TestContext.Current.CancellationToken
+        );
+        using var legacy = await RawClient.ConnectAsync(open.Cluster[1].Server!.KafkaEndpoints[0]);
+        await using var worker = BackgroundProgram.Retrying(async end =>
+        {
+            using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+            while (await timer.WaitForNextTickAsync(end))
+                await legacy.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch(scene.Orders, 0, 0), 2);
+        });
+
+        var seen = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "fetchVersionTooOld");
+
+        Assert.Contains("zstd", seen.Evidence, StringComparison.Ordinal);
     }
 
     [Fact]
