@@ -43,7 +43,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     /// The longest wait for free memory or for room in the disk read queue, neither of which wakes a fetch. The fetch
     /// then tries once more and responds.
     /// </summary>
-    private static readonly TimeSpan ResourceWait = TimeSpan.FromMilliseconds(100);
+    internal static readonly TimeSpan ResourceWait = TimeSpan.FromMilliseconds(100);
 
     private readonly FetchDependencies _dependencies;
     private readonly RequestContext _context;

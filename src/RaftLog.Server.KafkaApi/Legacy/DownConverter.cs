@@ -9,17 +9,24 @@ namespace RaftLog.Server.KafkaApi.Legacy;
 /// As in Kafka, headers and transaction markers are dropped, aborted records are not, and zstd is an error.
 /// </remarks>
 /// <param name="magic">The message format.</param>
-/// <param name="bytesMax">The limit for the response.</param>
-/// <param name="mayExceedLimits">True to write the response's first message even if it does not fit.</param>
-internal sealed class DownConverter(byte magic, int bytesMax, bool mayExceedLimits)
+/// <param name="requestedBytesMax">The client's limit for the response.</param>
+internal sealed class DownConverter(byte magic, int requestedBytesMax)
 {
     private long _decompressedBytes;
+    private int _bytesMax;
+    private bool _mayExceedLimits;
 
     /// <summary>The size of the messages of all partitions.</summary>
     internal long Bytes { get; private set; }
 
     /// <summary>Also bounds the CPU time of a response with many partitions that each need part of a batch.</summary>
-    private bool IsFull => Bytes > 0 && (Bytes >= bytesMax || _decompressedBytes > RecordBatch.DecompressedBytesMax);
+    private bool IsFull => Bytes > 0 && (Bytes >= _bytesMax || _decompressedBytes > RecordBatch.DecompressedBytesMax);
+
+    /// <summary>Sets the limit for the next conversions.</summary>
+    /// <param name="bytesAvailable">The memory for the response.</param>
+    /// <param name="mayExceedLimits">True to write the response's first message even if it does not fit.</param>
+    internal void LimitTo(int bytesAvailable, bool mayExceedLimits) =>
+        (_bytesMax, _mayExceedLimits) = (Math.Min(requestedBytesMax, bytesAvailable), mayExceedLimits);
 
     /// <summary>Appends the records from the partition's position on, as far as they fit.</summary>
     /// <returns>The error of a batch that cannot be converted, unless messages precede it.</returns>
@@ -63,8 +70,8 @@ internal sealed class DownConverter(byte magic, int bytesMax, bool mayExceedLimi
                 Key = record.Key,
                 Value = record.Value,
             };
-            var room = Math.Min(bytesMax - Bytes, (long)partition.BytesMax - partition.Messages.WrittenCount);
-            if (message.Bytes > room && !(Bytes == 0 && mayExceedLimits))
+            var room = Math.Min(_bytesMax - Bytes, (long)partition.BytesMax - partition.Messages.WrittenCount);
+            if (message.Bytes > room && !(Bytes == 0 && _mayExceedLimits))
                 return null;
             message.WriteTo(partition.Messages, offset);
             Bytes += message.Bytes;

@@ -23,6 +23,9 @@ internal sealed class FetchedMessages(TopicPartition partition, long offset, int
 
     internal long HighWatermark { get; set; } = -1;
 
+    /// <summary>True if the partition has records, and the response has no room for the first.</summary>
+    internal bool IsWithheld { get; set; }
+
     /// <summary>True if the client has something to act on.</summary>
     internal bool HasResult => Messages.WrittenCount > 0 || Error != ErrorCode.None;
 }

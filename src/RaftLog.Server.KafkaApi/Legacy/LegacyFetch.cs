@@ -36,16 +36,8 @@ internal sealed partial class LegacyFetch(
     {
         var context = legacy.Context;
         var partitions = PartitionsOf(request);
-        var pressure = context.MemoryPressure;
-        var bytesMax = Math.Min(
-            Math.Clamp(request.MaxBytes, 0, options.ResponseBytesMax),
-            FetchOperation.BytesAvailable(context, pressure)
-        );
-        var converter = new DownConverter(
-            magic: context.Version >= TimestampsFromVersion ? (byte)1 : (byte)0,
-            bytesMax,
-            mayExceedLimits: pressure != MemoryPressure.Exhausted
-        );
+        var bytesMax = Math.Clamp(request.MaxBytes, 0, options.ResponseBytesMax);
+        var converter = new DownConverter(context.Version >= TimestampsFromVersion ? (byte)1 : (byte)0, bytesMax);
         var (pending, waitMs) = (InReadOrder(context, partitions), request.MaxWaitMs);
         while (pending.Count > 0)
         {
@@ -59,6 +51,10 @@ internal sealed partial class LegacyFetch(
                 waitMs = (int)Math.Max(0, request.MaxWaitMs - context.Age.TotalMilliseconds);
         }
 
+        if (quotas.AreSet)
+            quotas.RecordFetched(context, converter.Bytes);
+        if (converter.Bytes == 0 && partitions.Exists(static each => each.IsWithheld))
+            await Task.Delay(FetchOperation.ResourceWait, time);
         return ResponseOf(partitions);
     }
 
@@ -72,15 +68,20 @@ internal sealed partial class LegacyFetch(
         ];
 
     /// <summary>
-    /// Before v3, a client lists its partitions in a fixed order. Each must be first at times, because the last may
-    /// not fit, and because only the first gets a batch that exceeds its limit.
+    /// Before v3, a client may list its partitions in a fixed order. Each must be first at times, because the last may
+    /// not fit, and because only the first gets a batch that exceeds its limit. The turns ignore the client's order,
+    /// since two rotations would add up and skip partitions.
     /// </summary>
     private static List<FetchedMessages> InReadOrder(RequestContext context, List<FetchedMessages> partitions)
     {
         if (context.Version >= ClientRotatesFromVersion || partitions.Count == 0)
             return partitions;
-        var first = (int)(context.Client.LegacyFetches++ % partitions.Count);
-        return [.. partitions[first..], .. partitions[..first]];
+        var sorted = partitions
+            .OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)
+            .ThenBy(static each => each.Partition.Partition)
+            .ToList();
+        var first = (int)(context.Client.LegacyFetches++ % sorted.Count);
+        return [.. sorted[first..], .. sorted[..first]];
     }
 
     private static FetchRequest RequestFor(
@@ -124,7 +125,7 @@ internal sealed partial class LegacyFetch(
                 {
                     PartitionIndex = each.Partition.Partition,
                     ErrorCode = each.Error,
-                    HighWatermark = each.HighWatermark,
+                    HighWatermark = each.IsWithheld ? -1 : each.HighWatermark, // KP-35
                     Records = each.Messages.WrittenMemory,
                 } by each.Partition.Topic into topic
                 select new FetchResponse.FetchableTopicResponse { Topic = topic.Key, Partitions = [.. topic] },
@@ -155,6 +156,10 @@ internal sealed partial class LegacyFetch(
         var started = time.GetTimestamp();
         var partitions = pending.ToDictionary(static each => each.Partition);
         List<FetchedMessages> passed = [];
+
+        // The memory is measured now, because one produce can end the long polls of many consumers.
+        var pressure = context.MemoryPressure;
+        converter.LimitTo(FetchOperation.BytesAvailable(context, pressure), pressure != MemoryPressure.Exhausted);
         foreach (var topic in fetched.Responses)
         {
             foreach (var row in topic.Partitions)
@@ -166,8 +171,11 @@ internal sealed partial class LegacyFetch(
                     row.ErrorCode == ErrorCode.None
                         ? Convert(context, row.Records, partition, converter)
                         : row.ErrorCode;
+                partition.IsWithheld = row.Records.Length > 0 && !partition.HasResult && partition.Position == position;
                 context.Retain(partition.Messages.WrittenCount);
-                context.Hold(partition.Messages.Capacity);
+
+                // Writing the response copies the messages.
+                context.Hold((long)partition.Messages.Capacity + partition.Messages.WrittenCount);
                 if (!partition.HasResult && partition.Position > position)
                     passed.Add(partition);
             }

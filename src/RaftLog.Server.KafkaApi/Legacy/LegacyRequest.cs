@@ -72,7 +72,11 @@ internal sealed class LegacyRequest(
         internal Attempt(RequestContext legacy, short version, TimeProvider time)
         {
             _legacy = legacy;
-            Context = new RequestContext(this, legacy.Client, legacy.CopyHeader(), time) { Version = version };
+            Context = new RequestContext(this, legacy.Client, legacy.CopyHeader(), time)
+            {
+                Version = version,
+                IsConverted = true,
+            };
         }
 
         public MemoryPressure MemoryPressure => _legacy.MemoryPressure;

@@ -109,7 +109,7 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     /// <summary>Charges the record bytes in a Fetch response.</summary>
     internal void RecordFetched(RequestContext request, long bytes)
     {
-        if (bytes > 0)
+        if (bytes > 0 && !request.IsConverted)
             Charge(request, ClientQuota.Fetched, bytes);
     }
 

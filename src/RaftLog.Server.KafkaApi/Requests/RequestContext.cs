@@ -116,6 +116,9 @@ internal sealed class RequestContext(
             FirstError = error;
     }
 
+    /// <summary>True if the client gets a conversion of the response, whose size counts for its quota.</summary>
+    internal bool IsConverted { get; init; }
+
     /// <summary>The memory pressure caused by the unsent responses of all clients.</summary>
     internal MemoryPressure MemoryPressure => queue.MemoryPressure;
 

@@ -73,7 +73,9 @@ internal sealed class MessageSetTarget : FuzzTarget
         private static ReadOnlySpan<byte> ToMessages(byte[] batch)
         {
             var partition = new FetchedMessages(new("t", 0), offset: 0, int.MaxValue);
-            var error = new DownConverter(magic: 1, int.MaxValue, mayExceedLimits: false).Convert(batch, partition);
+            var converter = new DownConverter(magic: 1, int.MaxValue);
+            converter.LimitTo(int.MaxValue, mayExceedLimits: false);
+            var error = converter.Convert(batch, partition);
             OracleException.Require(
                 error == ErrorCode.None && partition.Position == new RecordBatchHeader(batch).RecordsCount,
                 $"a converted batch yields {error} after {partition.Position} records"

@@ -90,6 +90,26 @@ public sealed class LegacyFetchTests(SharedBroker shared) : IClassFixture<Shared
     }
 
     [Fact]
+    public async Task A_client_that_rotates_its_partitions_gets_each_in_turn()
+    {
+        using var client = await ConnectAsync(partitions: 2);
+        List<int> served = [];
+        foreach (var partition in (int[])[0, 1])
+            await client.ProduceAsync(_topic, Batches.Of("oversized"), partition: partition);
+
+        foreach (var first in (int[])[0, 1])
+        {
+            var request = Batches.Fetch(_topic, first, 0);
+            request.Topics[0].Partitions.Add(new() { Partition = 1 - first });
+            request.Topics[0].Partitions.ForEach(static each => each.PartitionMaxBytes = 1);
+            var response = await client.RoundTripAsync<FetchRequest, FetchResponse>(request, 2);
+            served.Add(response.Responses[0].Partitions.Single(static each => each.Records.Length > 0).PartitionIndex);
+        }
+
+        Assert.Equal([0, 1], served);
+    }
+
+    [Fact]
     public async Task A_zstd_batch_is_an_error_once_the_earlier_records_are_read()
     {
         using var client = await ConnectAsync();
@@ -98,6 +118,58 @@ public sealed class LegacyFetchTests(SharedBroker shared) : IClassFixture<Shared
 
         Assert.Equal(["0:plain"], (await FetchAsync(client, 0)).Messages());
         Assert.Equal(ErrorCode.UnsupportedCompressionType, (await FetchAsync(client, 1)).ErrorCode);
+    }
+
+    [Fact]
+    public async Task A_long_poll_gets_only_the_memory_that_is_free_when_it_ends()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        using var producer = await broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
+        var request = Batches.Fetch(_topic, 0, 0);
+        (request.MinBytes, request.MaxWaitMs) = (1, int.MaxValue);
+        await client.SendAsync(request, 2);
+        await Waiting.UntilAsync(() => broker.Handlers.Deadlines.Count > 0);
+
+        broker.Connections.CountUnsent(broker.Connections.Options.UnsentBytesHardMax + 1);
+        await producer.ProduceAsync(
+            _topic,
+            Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Gzip }, new string('x', 100_000))
+        );
+
+        var withheld = (await client.ReadAsync<FetchResponse>()).Only();
+        Assert.Equal((0, -1), (withheld.Records.Length, withheld.HighWatermark));
+    }
+
+    [Theory]
+    [InlineData(CompressionCodec.Gzip, 1 << 20, true)]
+    [InlineData(CompressionCodec.None, 100, false)]
+    public async Task The_quota_counts_the_bytes_of_the_messages(CompressionCodec codec, int bytesMax, bool isThrottled)
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
+        await client.ProduceAsync(
+            _topic,
+            Batches.Of(new RecordBatchOptions { Codec = codec }, "a", new string('x', 90_000))
+        );
+        var quota = new AlterClientQuotasRequest.EntryData
+        {
+            Entity = [new() { EntityType = "client-id", EntityName = "raw" }],
+            Ops = [new() { Key = "consumer_byte_rate", Value = 2000 }],
+        };
+        await client.RoundTripAsync<AlterClientQuotasRequest, AlterClientQuotasResponse>(
+            new() { Entries = [quota] },
+            1
+        );
+        var request = Batches.Fetch(_topic, 0, isThrottled ? 1 : 0);
+        request.Topics[0].Partitions[0].PartitionMaxBytes = bytesMax;
+
+        var response = await client.RoundTripAsync<FetchRequest, FetchResponse>(request, 2);
+
+        Assert.Single(response.Only().Messages());
+        Assert.Equal(isThrottled, response.ThrottleTimeMs > 0);
     }
 
     [Fact]
