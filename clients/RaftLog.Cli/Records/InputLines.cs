@@ -14,7 +14,7 @@ internal static class InputLines
     /// <summary>
     /// The size limit of an input record. It is larger than brokers accept, but small enough to buffer.
     /// </summary>
-    private const int RecordBytesMax = 64 << 20;
+    internal const int RecordBytesMax = 64 << 20;
 
     private static readonly StreamPipeReaderOptions ReaderOptions = new(bufferSize: 64 << 10, leaveOpen: true);
 
@@ -73,6 +73,10 @@ internal static class InputLines
 
         byte[] ToLine(ReadOnlySequence<byte> line) => delimiter is null ? TrimCarriageReturn(line) : line.ToArray();
     }
+
+    /// <summary>Returns the text without its byte order mark.</summary>
+    internal static Task<PipeReader> OpenAsUtf8Async(Stream input, CancellationToken ct) =>
+        SkipBomAsync(PipeReader.Create(input, ReaderOptions), mayBeBinary: false, ct);
 
     /// <summary>Reads the entire input unchanged.</summary>
     internal static async Task<byte[]> ReadAllAsync(Stream input, CancellationToken ct)

@@ -8,7 +8,7 @@ namespace RaftLog.Cli.Records;
 internal sealed class Produce : Verb
 {
     private const string FormatHelp =
-        @"The input format. lines (default): each line is a value. raw: the entire input is one value. json: each line is a record as printed by consume -o jsonl. Or a line template such as '%k\t%v', "
+        @"The input format. lines (default): each line is a value. raw: the entire input is one value. json: each line is a record as printed by consume -o jsonl. csv: each row below the header is a JSON object. Or a line template such as '%k\t%v', "
         + "with %k for the key, %v for the value and %p for the partition. %k and %v may be followed by {hex} or {base64}. A template without %v produces tombstones.";
 
     private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic.");
@@ -18,6 +18,11 @@ internal sealed class Produce : Verb
         "The key for records that have no key in the input.",
         static text => RequireUtf8(Values.NotEmpty(text), "%k{hex} in a --format template"),
         "-k"
+    );
+    private readonly Option<string?> _keyColumn = Values.Text(
+        "--key-column",
+        "NAME",
+        "With --format csv, the column that has the keys."
     );
     private readonly Option<KeyValuePair<string, string>[]> _headers = Values.Repeatable(
         "--header",
@@ -40,7 +45,7 @@ internal sealed class Produce : Verb
     private readonly Option<byte[]?> _delimiter = Values.Of<byte[]?>(
         "--delimiter",
         "TEXT",
-        @"The text between records, such as '\0' or ';;'. Default: a line break.",
+        @"The text between records, such as '\0' or ';;'. Default: a line break. With --format csv, the character between fields, which is otherwise detected.",
         RecordTemplate.Unescape,
         "-D"
     );
@@ -67,6 +72,7 @@ internal sealed class Produce : Verb
     {
         Add(_topic, NameKind.Topic);
         Add(_key);
+        Add(_keyColumn);
         Add(_headers);
         Add(_partition);
         Add(_repartition);
@@ -79,12 +85,7 @@ internal sealed class Produce : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        if (run.Get(_repartition) && run.Has(_partition))
-            throw run.UsageError("--repartition cannot be combined with --partition.");
-        if (run.Has(_delimiter) && run.Get(_format) is { ReadLine: null })
-            throw run.UsageError(
-                "--delimiter cannot be combined with --format raw, which sends the input as one record."
-            );
+        CheckOptions(run);
         var topic = run.Get(_topic);
         await using var file = run.Get(_file) is { } path and not "-"
             ? UserFile.Open("--file", run.CliEnvironment.FullPath(path))
@@ -119,6 +120,25 @@ internal sealed class Produce : Verb
         }
 
         await RecordSink.WriteAsync(run, client, topic, run.Get(_compression), records);
+    }
+
+    private void CheckOptions(Invocation run)
+    {
+        var isCsv = run.Get(_format) is { IsCsv: true };
+        if (run.Get(_repartition) && run.Has(_partition))
+            throw run.UsageError("--repartition cannot be combined with --partition.");
+        if (run.Has(_keyColumn) && !isCsv)
+            throw run.UsageError("--key-column needs --format csv.");
+        if (
+            run.Has(_delimiter)
+            && isCsv
+            && run.Get(_delimiter) is not [< 0x80 and not ((byte)'"' or (byte)'\r' or (byte)'\n')]
+        )
+            throw run.UsageError(@"With --format csv, --delimiter is one character, such as ';' or '\t'.");
+        if (run.Has(_delimiter) && !isCsv && run.Get(_format) is { ReadLine: null })
+            throw run.UsageError(
+                "--delimiter cannot be combined with --format raw, which sends the input as one record."
+            );
     }
 
     /// <returns>The number of records.</returns>
@@ -156,8 +176,9 @@ internal sealed class Produce : Verb
             "lines" => InputFormat.Lines,
             "raw" => new InputFormat(ReadLine: null),
             "json" or "jsonl" => new InputFormat(RecordJson.Read),
+            "csv" => new InputFormat(ReadLine: null, IsCsv: true),
             _ when text.Contains('%') => new InputFormat(new LineFormat(text).Read),
-            _ => throw new FormatException(@"lines, raw, json, or a template such as '%k\t%v'"),
+            _ => throw new FormatException(@"lines, raw, json, csv, or a template such as '%k\t%v'"),
         };
 
     /// <summary>The runtime has replaced the invalid bytes of an argument with U+FFFD.</summary>
@@ -174,6 +195,16 @@ internal sealed class Produce : Verb
             .. run.Get(_headers)
                 .Select(static header => new RecordHeader(header.Key, Encoding.UTF8.GetBytes(header.Value))),
         ];
+        if (run.Get(_format) is { IsCsv: true })
+        {
+            var csv = new CsvInput(run.Get(_file) ?? "the input", run.Get(_keyColumn));
+            await foreach (
+                var row in csv.ReadAsync(input, run.Has(_delimiter) ? (char?)run.Get(_delimiter)?[0] : null, run.Token)
+            )
+                yield return ApplyOptions(row);
+            yield break;
+        }
+
         if ((run.Get(_format) ?? InputFormat.Lines).ReadLine is not { } read)
         {
             yield return ApplyOptions(new OutgoingRecord(null, await InputLines.ReadAllAsync(input, run.Token)));
@@ -220,8 +251,9 @@ internal sealed class Produce : Verb
             };
     }
 
-    /// <param name="ReadLine">Parses a line into a record. Null if the entire input is one value.</param>
-    private sealed record InputFormat(Func<byte[], OutgoingRecord>? ReadLine)
+    /// <param name="ReadLine">Parses a line into a record. Null if the input is not read by lines.</param>
+    /// <param name="IsCsv">True for CSV, whose rows can span lines.</param>
+    private sealed record InputFormat(Func<byte[], OutgoingRecord>? ReadLine, bool IsCsv = false)
     {
         internal static InputFormat Lines { get; } = new(static line => new OutgoingRecord(null, line));
     }
