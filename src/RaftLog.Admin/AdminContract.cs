@@ -13,6 +13,9 @@ internal static class AdminContract
     /// <summary>The read-only broker config by which tools find the schema registry.</summary>
     internal const string RegistryUrlConfig = "raftlog.schema.registry.url";
 
+    /// <summary>The read-only broker config by which tools find the admin endpoint.</summary>
+    internal const string AdminUrlConfig = "raftlog.admin.url";
+
     internal static readonly TimeSpan BackupTimeout = TimeSpan.FromMinutes(5);
 
     /// <summary>

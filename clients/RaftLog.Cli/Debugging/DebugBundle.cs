@@ -54,7 +54,9 @@ internal sealed class DebugBundle : Verb
                 var cluster = snapshot is null
                     ? Task.CompletedTask
                     : BundleParts.AddClusterAsync(bundle, await run.ConnectAdminAsync(), snapshot);
-                var urls = run.Get(_endpoints).Distinct().DefaultIfEmpty(run.Connection.Settings.AdminUrl);
+                var urls = run.Has(_endpoints)
+                    ? run.Get(_endpoints).Distinct()
+                    : (await AdvertisedUrls.OfAdminAsync(run, snapshot?.Cluster.ClusterId)).Take(1);
                 await Task.WhenAll([cluster, .. urls.Select(url => AddAsync(run, bundle, url, snapshot))]);
 
                 var missing = Cell.Table(

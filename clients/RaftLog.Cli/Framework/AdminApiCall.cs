@@ -109,7 +109,7 @@ internal static class AdminApiCall
     )
     {
         var settings = run.Connection.Settings;
-        var urls = settings.AdminUrls;
+        var urls = await AdvertisedUrls.OfAdminAsync(run, expectedClusterId);
         for (var i = 0; ; i++)
         {
             try

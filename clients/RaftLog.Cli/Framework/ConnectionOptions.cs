@@ -23,7 +23,7 @@ internal sealed class ConnectionOptions
             Values.Text(
                 "--admin-url",
                 "URL",
-                "RaftLog's admin endpoint. Default: port 9644 on the first bootstrap server."
+                "RaftLog's admin endpoint. Default: the URL that a broker advertises, or port 9644 on the bootstrap servers."
             )
         );
 

@@ -114,24 +114,9 @@ internal sealed class Registry : RemoteRegistry, IDisposable
     private static async Task<string?> DiscoverAsync(Invocation run, Connection cluster)
     {
         var admin = (await cluster.ClientAsync()).Admin;
-        using var others = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
         try
         {
-            // Ask all brokers at once, so that a broker that is down causes no delay.
-            var brokers = (await admin.DescribeClusterAsync(run.Token)).Brokers.Where(static broker =>
-                !broker.IsFenced
-            );
-            await foreach (
-                var configs in Task.WhenEach(
-                    brokers.Select(broker => admin.DescribeBrokerConfigAsync(broker.Id, others.Token))
-                )
-            )
-            {
-                if ((await configs).TryGetValue(AdminContract.RegistryUrlConfig, out var url))
-                    return url.Value;
-            }
-
-            return null;
+            return await AdvertisedUrls.FindAsync(admin, AdminContract.RegistryUrlConfig, run.Token);
         }
         catch (RaftLogException e) when (Failures.Translate(e) is var failure)
         {
@@ -144,10 +129,6 @@ internal sealed class Registry : RemoteRegistry, IDisposable
             {
                 Code = failure.Code,
             };
-        }
-        finally
-        {
-            await others.CancelAsync();
         }
     }
 

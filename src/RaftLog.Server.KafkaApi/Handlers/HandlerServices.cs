@@ -88,6 +88,9 @@ internal sealed record HandlerServices
     /// <summary>The URL of this broker's schema registry; null if its port is disabled.</summary>
     public string? SchemaRegistryUrl { get; init; }
 
+    /// <summary>The URL of this broker's admin endpoint; null if it has no port.</summary>
+    public string? AdminUrl { get; init; }
+
     /// <summary>True to serve the versions that Kafka 4 has removed.</summary>
     public bool ServesLegacyVersions { get; init; } = true;
 

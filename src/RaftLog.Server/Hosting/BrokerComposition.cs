@@ -59,6 +59,9 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
     /// <summary>The schema registry's port; null if it is disabled.</summary>
     internal RegistryListener? Registry { get; init; }
 
+    /// <inheritdoc cref="HandlerServices.AdminUrl"/>
+    internal string? AdminUrl { get; init; }
+
     internal RequestTuning Tuning { get; init; } = new();
 
     internal ConnectionServices Connections =>
@@ -221,6 +224,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Authorizer = authorizer,
             SubjectIds = CreateSchemaRegistry(node, coordinators, authorizer, audit, metrics.SchemaRegistry, loggers),
             SchemaRegistryUrl = Registry?.Url,
+            AdminUrl = AdminUrl,
             Audit = audit,
             Metrics = requests,
             Quotas = new ClientQuotas(time, requests),

@@ -168,6 +168,7 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
         var composition = new BrokerComposition(RequestFaults, () => _isOpen.Task.IsCompletedSuccessfully)
         {
             Registry = _registry,
+            AdminUrl = AdminUrlOf(_admin!.IPEndPoint!, advertised[0].Host),
             Tuning = Tuning,
         };
         return new Endpoints(_application, _application.StopAsync, _isOpen, [.. Owned()])
@@ -182,6 +183,14 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
             Api = _api,
         };
     }
+
+    /// <summary>An endpoint on all interfaces has the host of the first listener.</summary>
+    private string AdminUrlOf(IPEndPoint bound, string listenerHost) =>
+        HostAddress.IsAny(_options.Admin.Address)
+            ? new UriBuilder(_adminTls is null ? "http" : "https", listenerHost, bound.Port).Uri.GetLeftPart(
+                UriPartial.Authority
+            )
+            : ReadyLine.AdminUrl(bound, _adminTls is not null);
 
     public async ValueTask DisposeAsync()
     {

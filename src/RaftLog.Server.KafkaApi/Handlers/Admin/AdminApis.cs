@@ -110,7 +110,7 @@ internal sealed class AdminApis(HandlerServices services)
         [
             Concurrent(
                 ApiKey.DescribeConfigs,
-                new DescribeConfigsHandler(_authorizer, _cluster, services.SchemaRegistryUrl),
+                new DescribeConfigsHandler(_authorizer, _cluster, services.SchemaRegistryUrl, services.AdminUrl),
                 OnConfigs(DescribeConfigs)
             ),
             Controlled(

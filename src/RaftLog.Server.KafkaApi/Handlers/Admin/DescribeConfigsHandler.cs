@@ -18,7 +18,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 internal sealed class DescribeConfigsHandler(
     IAuthorizer authorizer,
     IClusterMetadata cluster,
-    string? registryUrl = null
+    string? registryUrl = null,
+    string? adminUrl = null
 ) : SyncRequestHandler<DescribeConfigsRequest, DescribeConfigsResponse>
 {
     /// <summary>Bounds the response, because every group id has configs, even if no such group exists.</summary>
@@ -52,7 +53,8 @@ internal sealed class DescribeConfigsHandler(
                         )
                     )
                     : Failed(requested, rejection);
-            AddRegistryUrl(requested, row);
+            AddUrl(AdminContract.AdminUrlConfig, adminUrl, requested, row);
+            AddUrl(AdminContract.RegistryUrlConfig, registryUrl, requested, row);
             context.RecordError(row.ErrorCode);
             response.Results.Add(row);
         }
@@ -72,28 +74,30 @@ internal sealed class DescribeConfigsHandler(
         return response;
     }
 
-    /// <summary>The URL is not a static config, because its port is known only after binding.</summary>
-    private void AddRegistryUrl(
+    /// <summary>A URL is not a static config, because its port is known only after binding.</summary>
+    private static void AddUrl(
+        string name,
+        string? url,
         DescribeConfigsRequest.DescribeConfigsResource requested,
         DescribeConfigsResponse.DescribeConfigsResult row
     )
     {
         if (
-            registryUrl is null
+            url is null
             || row
                 is not {
                     ErrorCode: ErrorCode.None,
                     ResourceType: (sbyte)ConfigResourceType.Broker,
                     ResourceName: not ""
                 }
-            || (requested.ConfigurationKeys is [_, ..] names && !names.Contains(AdminContract.RegistryUrlConfig))
+            || (requested.ConfigurationKeys is [_, ..] names && !names.Contains(name))
         )
             return;
         row.Configs.Add(
             new()
             {
-                Name = AdminContract.RegistryUrlConfig,
-                Value = registryUrl,
+                Name = name,
+                Value = url,
                 ReadOnly = true,
                 ConfigSource = (sbyte)ConfigSource.StaticBroker,
                 ConfigType = (sbyte)ConfigType.String,

@@ -6,8 +6,8 @@ using RaftLog.Cli.Tests.Operating;
 namespace RaftLog.Cli.Tests.Framework;
 
 /// <summary>
-/// Without <c>--admin-url</c>, the CLI tries the default admin port on the broker's host, which may belong to another
-/// cluster.
+/// Without <c>--admin-url</c>, the CLI asks the brokers. If they do not tell, it tries the default admin port on their
+/// host, which may belong to another cluster.
 /// </summary>
 public class GuessedEndpointTests(LiveCluster live)
 {
@@ -17,7 +17,7 @@ public class GuessedEndpointTests(LiveCluster live)
     public async Task An_endpoint_of_another_cluster_is_not_used_for_explain_or_bundles()
     {
         await using var other = await LiveCluster.StartAsync(1, isSteady: true);
-        var shell = Guessing(live.Administrator(), other);
+        var shell = Guessing(await UninformedAsync(other, live), other);
 
         // Brokers that are slow to identify themselves count as unreachable, and the guessed endpoint is then trusted.
         var rejection = await shell.UntilAsync(Explain, static outcome =>
@@ -80,9 +80,10 @@ public class GuessedEndpointTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task An_endpoint_of_the_same_cluster_is_used()
+    public async Task The_advertised_endpoint_is_used()
     {
         var shell = Guessing(live.Administrator(), live);
+        shell.UsualAdminPort = new Uri(live.WithoutBroker().Variables["RAFTLOG_ADMIN_URL"]).Port;
 
         await shell.DoAsync(Explain);
         await shell.DoAsync("debug bundle --file b.zip");
@@ -110,7 +111,7 @@ public class GuessedEndpointTests(LiveCluster live)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var shell = Guessing(live.Administrator(), live);
+        var shell = Guessing(await UninformedAsync(live), live);
         shell.UsualAdminPort = ((IPEndPoint)listener.LocalEndpoint).Port;
         var cancellation = TestContext.Current.CancellationToken;
 
@@ -151,6 +152,25 @@ public class GuessedEndpointTests(LiveCluster live)
 
         Assert.Contains("/overview", lines[0], StringComparison.Ordinal);
         Assert.Contains(lines, static line => line.StartsWith("Authorization: Basic", StringComparison.Ordinal));
+    }
+
+    /// <summary>
+    /// Adds a user who may describe the clusters, but not read the configs that have the admin URL. Returns that user's
+    /// shell for the last cluster.
+    /// </summary>
+    private static async Task<Shell> UninformedAsync(params LiveCluster[] clusters)
+    {
+        var user = CliScenario.Unique("uninformed");
+        foreach (var cluster in clusters)
+        {
+            await cluster.Administrator().DoAsync($"user add {user}", LiveCluster.Password);
+            await cluster.Administrator().DoAsync($"acl add --user {user} --operation describe --cluster");
+            await cluster
+                .ShellOf(user, LiveCluster.Password)
+                .UntilAsync("acl list", static outcome => outcome.ExitCode == ExitCode.Success);
+        }
+
+        return clusters[^1].ShellOf(user, LiveCluster.Password);
     }
 
     private static Shell Guessing(Shell shell, LiveCluster atUsualPort)
