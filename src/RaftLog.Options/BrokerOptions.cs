@@ -47,6 +47,11 @@ public sealed class BrokerOptions
     public bool DeleteTopics { get; set; } = true;
 
     /// <summary>
+    /// Whether <c>${NAME}</c> and <c>~</c> are expanded in a configuration file. Options from code are never expanded.
+    /// </summary>
+    public bool ExpandVariables { get; set; }
+
+    /// <summary>
     /// The budget for resident memory in bytes, at least 128 MiB. Null uses the container's limit, if there is one.
     /// </summary>
     public long? Memory { get; set; }

@@ -78,7 +78,7 @@ internal static class AdminChecks
             return;
         errors.Add(
             "admin.address",
-            $"{admin.Address} is not loopback, so authentication requires TLS; set {Tls}, or disable authentication with admin.insecure: true"
+            $"{admin.Address} is not loopback, so authentication requires TLS; set {Tls}, or disable authentication with admin.insecure: true for metrics and health, and also admin.anonymous: true for the console"
         );
     }
 }

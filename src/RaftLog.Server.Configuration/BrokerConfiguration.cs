@@ -54,7 +54,13 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
     )
     {
         if (configFile is null && !File.Exists(DefaultFileName))
-            return Read(DefaultFileName, "");
+        {
+            var defaults = Read(DefaultFileName, "");
+            string[] ignored = File.Exists("broker.yml")
+                ? [$"broker.yml is ignored; rename it to {DefaultFileName}, or name it with --config"]
+                : [];
+            return defaults with { Warnings = [.. ignored, .. defaults.Warnings] };
+        }
 
         var fileName = configFile ?? DefaultFileName;
         try
@@ -113,7 +119,9 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         overrides.ApplyEnvironment(variables);
         overrides.ApplySettings(settings);
         overrides.ReportMisspeltVariables();
-        return Bind(keys, tree, errors, kafka);
+        var warnings = new VariablePlaceholders(variables, errors).Apply(tree);
+        var bound = Bind(keys, tree, errors, kafka);
+        return bound with { Warnings = [.. warnings, .. bound.Warnings] };
     }
 
     /// <summary>

@@ -53,6 +53,12 @@ internal static class BrokerKeys
                 (o, v) => o.DeleteTopics = v,
                 "Whether clients can delete topics: Kafka's `delete.topic.enable`. The controller's value applies, so set it on every broker."
             ),
+            Flag(
+                VariablePlaceholders.Key,
+                o => o.ExpandVariables,
+                (o, v) => o.ExpandVariables = v,
+                "Expand `${NAME}`, `${NAME:-default}` and a leading `~` in the file's values. `$${` stands for `${`."
+            ),
             Key(
                 "memory",
                 new Optional<long>(new Size(128 << 20, 1L << 40)),

@@ -30,6 +30,10 @@ public static class BrokerOptionsChecks
         var warnings = new List<string>();
         foreach (var listener in options.Listeners)
         {
+            if (IsLoopback(listener.Address) && !IsLoopback(listener.AdvertisedEndpoint(boundPort: 0).Host))
+                warnings.Add(
+                    $"listener '{listener.Name}' advertises {listener.Advertised}, but listens only on loopback; unless a proxy forwards to it, set its address to 0.0.0.0"
+                );
             if (
                 IsLoopback(listener.Address)
                 || (listener.Security.IsEncrypted() && listener.Tls.ClientAuth == TlsClientAuth.Require)

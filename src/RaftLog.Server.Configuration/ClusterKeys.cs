@@ -113,6 +113,7 @@ internal static class ClusterKeys
         )
         {
             ReadText = SeedText.Read,
+            ItemForm = "a seed such as { id: 1, address: node1:9093 }",
         };
 
     private static bool IsClusterId(string text) => Primitives.KafkaUuid.TryParse(text, out _);

@@ -93,7 +93,11 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
             else if (FollowsPassword(mapping, child))
                 errors.Add(child.Origin, path, "unknown key after the password; quote a password that has a comma");
             else
-                errors.AddUnknownKey(child.Origin, childPath, Suggestion.Hint(name, NamesOf(keys)));
+                errors.AddUnknownKey(
+                    child.Origin,
+                    childPath,
+                    DottedKeys.HintFor(name, child.Text, keys) ?? Suggestion.Hint(name, NamesOf(keys))
+                );
         }
 
         foreach (var key in keys)
@@ -262,6 +266,9 @@ internal sealed class ListKey<TOwner, TItem>(
     /// </summary>
     public int ItemsByDefault { get; init; }
 
+    /// <summary>Describes an item in the error for one that is not a section.</summary>
+    public string ItemForm { get; init; } = "a section of keys";
+
     /// <summary>Parses the whole list from one string; null if the list has no such form.</summary>
     public Func<string, (List<TItem>? Items, string Problem)>? ReadText { get; init; }
 
@@ -344,7 +351,7 @@ internal sealed class ListKey<TOwner, TItem>(
             if (itemNode.Kind == RawKind.Mapping)
                 ConfigKey<TItem>.BindAll(keys, item, itemNode, itemPath, errors);
             else
-                errors.Add(itemNode.Origin, itemPath, $"expected a section of keys, found {itemNode.Kind.Describe()}");
+                errors.Add(itemNode.Origin, itemPath, $"expected {ItemForm}, found {itemNode.Kind.Describe()}");
         }
 
         Replace(list, bound);

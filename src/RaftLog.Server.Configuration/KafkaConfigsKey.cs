@@ -104,7 +104,7 @@ internal sealed class KafkaConfigsKey(
     /// <summary>
     /// Translates one of Kafka's broker configs, such as <c>log.retention.hours</c>; null for others.
     /// </summary>
-    private static string? TopicFormOf(string config, string value) =>
+    internal static string? TopicFormOf(string config, string value) =>
         (
             from definition in TopicConfigs.Registry.Definitions
             from synonym in definition.Synonyms

@@ -22,7 +22,7 @@ internal sealed class ConfigCheck : Verb
         foreach (var error in configuration.Errors)
             run.Output.AddWithMessage(RowOf("error", error), error.ToString());
         if (!configuration.IsValid)
-            throw ConfigSources.InvalidConfigError(configuration);
+            throw ConfigSources.InvalidConfigError(configuration, areShown: run.Output.IsHumanReadable);
         foreach (var warning in configuration.Warnings.Concat(BrokerOptionsChecks.WarningsOf(configuration.Options)))
             run.Output.AddWithMessage(RowOf("warning", new ConfigError(null, "", warning)), $"warning: {warning}");
         run.Terminal.WriteInfo(

@@ -36,11 +36,13 @@ internal sealed class ConfigSources
         throw InvalidConfigError(configuration);
     }
 
-    internal static CliException InvalidConfigError(BrokerConfiguration configuration) =>
+    internal static CliException InvalidConfigError(BrokerConfiguration configuration, bool areShown = false) =>
         new(
             ExitCode.UsageError,
             $"The configuration has {DisplayFormat.Count(configuration.Errors.Count, "error")}.",
-            (configuration.Errors.Count > 1 ? "First error: " : "") + configuration.Errors[0],
+            areShown && configuration.Errors.Count == 1
+                ? "It is shown above."
+                : (configuration.Errors.Count > 1 ? "First error: " : "") + configuration.Errors[0],
             "See all keys with their defaults: raftlog broker config show --all"
         );
 

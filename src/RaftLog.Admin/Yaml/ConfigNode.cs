@@ -26,6 +26,21 @@ internal sealed class ConfigNode
     /// <summary>Returns a copy with the same kind and text, but no children.</summary>
     public ConfigNode WithoutContent(ConfigOrigin origin) => new(Kind, origin, Text);
 
+    /// <summary>Replaces each scalar below this node. The function gets its path and its node.</summary>
+    public void ReplaceScalars(Func<string, ConfigNode, ConfigNode> replace, string prefix = "")
+    {
+        foreach (var (name, child) in Children.ToList())
+            Children[name] = Replaced(prefix + name, child);
+        foreach (var (index, item) in Items.ToList())
+            Items[index] = Replaced($"{prefix}{index}", item);
+
+        ConfigNode Replaced(string path, ConfigNode node)
+        {
+            node.ReplaceScalars(replace, path + ".");
+            return node.Kind == RawKind.Scalar ? replace(path, node) : node;
+        }
+    }
+
     public static ConfigNode Null(ConfigOrigin origin) => new(RawKind.Null, origin, "");
 
     public static ConfigNode Scalar(ConfigOrigin origin, string text) => new(RawKind.Scalar, origin, text);

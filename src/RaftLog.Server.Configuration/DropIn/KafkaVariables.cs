@@ -21,7 +21,7 @@ internal sealed class KafkaVariables
     /// <summary>
     /// Keys that take a Kafka config's value unchanged. If several of a key's configs are set, the first wins.
     /// </summary>
-    private static readonly (string Key, string[] Configs)[] DirectMappings =
+    internal static readonly (string Key, string[] Configs)[] DirectMappings =
     [
         ("node.id", [BrokerConfigs.NodeId, BrokerConfigs.BrokerId]),
         ("node.rack", [BrokerConfigs.BrokerRack]),

@@ -46,8 +46,10 @@ extraVolumeMounts: [{ name: trust, mountPath: /etc/trust }]
 END
 inline=(--set 'config.tiering.url=s3://bucket,config.tiering.accessKey=hidden1,config.security.administrator.name=admin'
   --set 'config.security.administrator.password=hidden2,tls.secret=raftlog-tls,listeners.external.security=saslTls,config.admin.anonymousLoopback=false')
-# Every key of the repository's broker.yaml, except those that the chart manages.
-to_json <"$docs/../broker.yaml" | jq '{config: (first | del(.node, .listeners, .admin.address, .admin.port, .admin.tls, .admin.insecure,
+# Every key with its default, except those that the chart manages.
+"$cli" broker config show --all --config /dev/null -o json |
+  jq 'reduce .items[] as $i ({}; setpath($i.key | split("."); $i.value | try fromjson catch $i.value))' |
+  jq '{config: (del(.node, .listeners, .admin.address, .admin.port, .admin.tls, .admin.insecure,
   .cluster.seeds, .cluster.listener, .cluster.secretFile))}' >"$work/every-key.yaml"
 
 check "helm lint: defaults" helm lint --strict "$chart" --set image.repository=raftlog

@@ -184,7 +184,7 @@ public class ConfigurationErrorTests
             {
                 "admin:\n  address: 0.0.0.0",
                 [
-                    "broker.yaml:2:3: admin.address: 0.0.0.0 is not loopback, so authentication requires TLS; set admin.tls, or disable authentication with admin.insecure: true",
+                    "broker.yaml:2:3: admin.address: 0.0.0.0 is not loopback, so authentication requires TLS; set admin.tls, or disable authentication with admin.insecure: true for metrics and health, and also admin.anonymous: true for the console",
                 ]
             },
             {
