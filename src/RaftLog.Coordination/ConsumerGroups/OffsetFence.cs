@@ -32,7 +32,11 @@ internal sealed class OffsetFence(GroupContext context)
     {
         var isFenced = stored.IsFenced || HadMembers(groupId) || moved.Position < stored.Position;
         if (isFenced || _groups.ContainsKey(groupId))
-            _groups[groupId] = new() { IsMovedInThisTerm = true };
+            _groups[groupId] = new()
+            {
+                IsMovedInThisTerm = true,
+                TrustedFromMs = _groups.GetValueOrDefault(groupId)?.TrustedFromMs ?? [],
+            };
 
         return moved with
         {
@@ -217,7 +221,7 @@ internal sealed class OffsetFence(GroupContext context)
         internal HashSet<(string Host, string? ClientId)> Readers { get; } = [];
 
         /// <summary>The time from which a read counts, for each client of a removed member.</summary>
-        internal Dictionary<(string Host, string? ClientId), long> TrustedFromMs { get; } = [];
+        internal Dictionary<(string Host, string? ClientId), long> TrustedFromMs { get; init; } = [];
 
         /// <summary>The high watermarks that were read for the latest commit.</summary>
         internal IReadOnlyDictionary<TopicPartition, long> Ends { get; set; } =

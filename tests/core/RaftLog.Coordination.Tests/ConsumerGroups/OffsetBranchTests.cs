@@ -57,6 +57,9 @@ public sealed class OffsetBranchTests
     {
         _bench.Commit(20, _bench.StableGroup()[0], generation: 1);
         Learn(Elected);
+        Learn(
+            WithBranches(Elected, Elected.TopicsByName["t"].BranchOf(0).Fork(TestTopics.IdOf("next"), sharedEnd: 10))
+        );
 
         _bench.FetchOne();
         _bench.Describe();
