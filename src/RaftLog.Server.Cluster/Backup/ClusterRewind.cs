@@ -25,10 +25,10 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
         var outputs = new OutputProgress(keepsPositions ? [] : OutputsOf(survey));
         if (!keepsPositions)
         {
-            var queues = await Concurrently.SelectAsync(
-                survey.Partitions,
-                new QueueRewind(storage, cluster.Configs, survey, outputs).ApplyAsync
-            );
+            var rewind = new QueueRewind(storage, cluster.Configs, survey, outputs);
+            var queues = await Concurrently.SelectAsync(survey.Partitions, rewind.ApplyAsync);
+            var later = await Concurrently.SelectAsync(survey.Excluded, rewind.ApplyAsync);
+            Warnings.AddRange(later.SelectMany(static each => each.Changes).Select(WarningOfExcluded));
             survey = survey with { Partitions = Array.ConvertAll(queues, static each => each.Point) };
             Changes.AddRange(queues.SelectMany(static each => each.Changes));
         }
@@ -111,6 +111,10 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
         };
     }
 
+    /// <summary>A share group's state is in its partition, and returns unchanged with it.</summary>
+    private static string WarningOfExcluded(GroupRewind each) =>
+        $"Share group {each.Group} is ahead of its output in the excluded {each.Topic}-{each.Partition}. If you restore that topic, run this before its workers start: raftlog group seek {each.Group} -t {each.Topic} -p {each.Partition} --to @{each.To}";
+
     /// <summary>A group may have written to any partition, also of a topic that is newer than the metadata.</summary>
     private static List<(string Name, long CompleteMs)> OutputsOf(BackupSurvey survey) =>
         [
@@ -160,6 +164,10 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
     private void Report(BackupSurvey survey, Shard[] shards)
     {
         Changes.AddRange(shards.SelectMany(static each => each.Changes));
+        if (survey.Excluded.Length > 0)
+            Warnings.Add(
+                $"Groups keep their offsets in an excluded topic for {Units.FormatMilliseconds((long)storage.Options.LongDelay.TotalMilliseconds)}. If you restore it later than that, set them with 'raftlog group seek' before the consumers start."
+            );
         if (shards.Any(static each => each.HasTransactions))
             Warnings.AddRange(WarningsOfOutputs(survey));
         if (shards.SelectMany(static each => each.Overtaken).ToList() is [_, ..] groups)
