@@ -89,7 +89,8 @@ internal abstract class RestoreVerb : Verb
         if (unaccepted.Count > 0)
             throw BackupApi.FailureOf(
                 $"The restore has ended, but its check failed for {DisplayFormat.Count(unaccepted.Count, "partition")}.",
-                unaccepted
+                unaccepted,
+                " After --replace, run 'raftlog cluster verify' instead: a repeat would discard the records written since."
             );
     }
 }
