@@ -143,7 +143,7 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
         ids?.DeriveFrom(first);
         try
         {
-            return await CallAsync(context, next, first, ct).ConfigureAwait(false) ? first : null;
+            return await CallAsync(context, next, marks, ct).ConfigureAwait(false) ? first : null;
         }
         finally
         {
@@ -155,7 +155,7 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
     private async Task<bool> CallAsync<TKey, TValue>(
         HandlerContext<TKey, TValue> context,
         Func<CancellationToken, ValueTask> next,
-        Guid mark,
+        List<Guid> marks,
         CancellationToken ct
     )
     {
@@ -170,11 +170,14 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
             return false;
         }
 
-        await RequireMarkAsync(mark, ct).ConfigureAwait(false);
+        if (db.IsMySql())
+            await _table.ConfirmAsync(marks, time.GetUtcNow().ToUnixTimeMilliseconds(), ct).ConfigureAwait(false);
+        else
+            await RequireMarkAsync(marks[0], ct).ConfigureAwait(false);
 
         // The application's code also runs in and after the save.
         await db.SaveChangesAsync(ct).ConfigureAwait(false);
-        await RequireMarkAsync(mark, ct).ConfigureAwait(false);
+        await RequireMarkAsync(marks[0], ct).ConfigureAwait(false);
         return true;
     }
 
@@ -209,6 +212,8 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
         ids = fresh.ConvertAll(static each => each.First);
         if (ids.Count > 0)
             await _table.InsertAsync(ids, time.GetUtcNow().ToUnixTimeMilliseconds(), ct).ConfigureAwait(false);
+        if (ids.Count > 0 && db.IsMySql())
+            await _table.WithdrawAsync(ids, ct).ConfigureAwait(false);
         return ids;
     }
 }

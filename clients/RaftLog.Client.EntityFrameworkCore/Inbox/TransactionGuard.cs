@@ -1,6 +1,5 @@
 using System.Data.Common;
 using System.Runtime.CompilerServices;
-using System.Text.RegularExpressions;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 
 namespace RaftLog.Client.EntityFrameworkCore.Inbox;
@@ -9,10 +8,7 @@ namespace RaftLog.Client.EntityFrameworkCore.Inbox;
 /// Keeps a handler's statements in the inbox's transaction: the handler cannot commit it, or open a second connection.
 /// EF Core replaces a broken connection and forgets its transaction. Thread-safe.
 /// </summary>
-internal sealed partial class TransactionGuard
-    : DbConnectionInterceptor,
-        IDbTransactionInterceptor,
-        IDbCommandInterceptor
+internal sealed class TransactionGuard : DbConnectionInterceptor, IDbTransactionInterceptor
 {
     private readonly ConditionalWeakTable<DbContext, Attempt> _guarded = [];
 
@@ -52,16 +48,6 @@ internal sealed partial class TransactionGuard
         CancellationToken cancellationToken = default
     ) => new(TransactionCommitting(transaction, eventData, result));
 
-    public DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result) =>
-        eventData is { CommandSource: CommandSource.ExecuteSqlRaw, Context: { } context }
-        && IsGuarded(eventData)
-        && context.IsMySql()
-        && ImplicitCommit().Match(result.CommandText) is { Success: true } statement
-            ? throw new InvalidOperationException(
-                $"In MySQL, {statement.Groups[1]} would commit the inbox's transaction. Run it with another context."
-            )
-            : result;
-
     public void TransactionRolledBack(DbTransaction transaction, TransactionEndEventData eventData)
     {
         if (eventData.Context is { } context && _guarded.TryGetValue(context, out var attempt))
@@ -81,12 +67,6 @@ internal sealed partial class TransactionGuard
     internal Attempt Begin(DbContext context) => _guarded.GetValue(context, static _ => new());
 
     internal void End(DbContext context) => _guarded.Remove(context);
-
-    [GeneratedRegex(
-        @"(?:^|;)\s*(TRUNCATE|ALTER|RENAME|LOCK|ANALYZE|OPTIMIZE|GRANT|REVOKE|COMMIT|START\s+TRANSACTION|(?:CREATE|DROP)(?!\s+(?:OR\s+REPLACE\s+)?TEMPORARY))\b",
-        RegexOptions.IgnoreCase
-    )]
-    private static partial Regex ImplicitCommit();
 
     private bool IsGuarded(DbContextEventData eventData) =>
         eventData.Context is { } context && _guarded.TryGetValue(context, out _);
