@@ -175,7 +175,7 @@ public static class RaftLogBuilderExtensions
         );
         services.AddKeyedScoped<IOutbox>(key, (scope, _) =>
             new ScopedOutbox(
-                scope.GetRequiredService<TContext>(),
+                scope.GetRequiredService<TContext>,
                 scope.GetRequiredKeyedService<ScopedOutbox.Precondition>(key)
             )
         );

@@ -59,6 +59,23 @@ public class OutboxSetupTests
     }
 
     [Fact]
+    public async Task A_context_can_depend_on_its_outbox()
+    {
+        await using var scene = await Scene.StartAsync();
+        var host = await scene.StartInstanceAsync(isPooled: false, add: static b => b.Services.AddScoped(
+                static services =>
+                {
+                    _ = services.GetRequiredService<IOutbox>();
+                    return new Shop(services.GetRequiredService<DbContextOptions<Shop>>());
+                }
+            ));
+
+        await Scene.SaveAsync(host, "orders", "k:1");
+
+        Assert.Equal(["k:1"], await scene.ReadAsync("orders"));
+    }
+
+    [Fact]
     public async Task A_wait_that_times_out_names_the_rejection()
     {
         await using var scene = await Scene.StartAsync();
