@@ -53,7 +53,9 @@ internal sealed class ChangeSet(DbContext context, bool overridesSave)
         _unsettled++;
     }
 
-    internal bool Includes(object entity) => _states.ContainsKey(entity);
+    /// <summary>True if this save has inserted the entity, and the context tracks only what it has saved.</summary>
+    internal bool StartsOverWith(object entity) =>
+        _states.GetValueOrDefault(entity) == EntityState.Added && context.TrackedEntities().All(_states.ContainsKey);
 
     internal void OnSettled()
     {
@@ -153,7 +155,10 @@ internal sealed class ChangeSet(DbContext context, bool overridesSave)
         _states = states;
     }
 
-    /// <summary>An override's audit rows are no work. They have no navigations, and each save adds new ones.</summary>
+    /// <summary>
+    /// A deletion brings no cached instance into a save, and neither do an override's audit rows. Those have no
+    /// navigations, and each save adds new ones.
+    /// </summary>
     private bool HasOtherWork(List<EntityEntry> shared, DbContext saving)
     {
         var auditTypes = ChangesOf(saving)
@@ -162,7 +167,11 @@ internal sealed class ChangeSet(DbContext context, bool overridesSave)
             .ToHashSet();
         var known = Incidental.Union(shared.Select(static each => each.Entity));
         return _states.Any(each =>
-            !known.Contains(each.Key) && (each.Value != EntityState.Added || !auditTypes.Contains(each.Key.GetType()))
+            !known.Contains(each.Key)
+            && (
+                each.Value == EntityState.Modified
+                || (each.Value == EntityState.Added && !auditTypes.Contains(each.Key.GetType()))
+            )
         );
     }
 

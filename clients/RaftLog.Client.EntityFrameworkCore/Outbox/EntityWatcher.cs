@@ -40,7 +40,14 @@ internal sealed class EntityWatcher(PendingRecords pending)
     {
         if (!pending.IsInSave || _detections is (1, 0))
             return;
-        if (e.Entry.State == EntityState.Added && e.Entry.Metadata.Name != OutboxTable.Name)
+
+        // A child of another entity is work, and may have events of its own.
+        var type = e.Entry.Metadata;
+        if (
+            e.Entry.State == EntityState.Added
+            && type.Name != OutboxTable.Name
+            && !type.GetForeignKeys().Any(static each => each.PrincipalToDependent is not null)
+        )
             Incidental = Incidental.Add(e.Entry.Entity);
     }
 

@@ -500,7 +500,7 @@ internal sealed class PendingRecords(DbContext context)
 
     private InvalidOperationException InDoubt(string reason) =>
         new(
-            $"A record for topic {OutboxTable.TopicOf(_records[0].Row)} may belong to work that has failed: {reason}. After the failure, call DiscardRecords() to drop the unsaved records, or KeepRecords() to publish them."
+            $"A record for topic {OutboxTable.TopicOf(_records[0].Row)} may belong to work that has failed: {reason}. After the failure, call DiscardRecords() to drop the unsaved records, or KeepRecords() to publish them. To repeat all the work, call ChangeTracker.Clear() instead."
         );
 
     private string? FindDoubt()

@@ -35,7 +35,7 @@ internal sealed class TransactionWork(DbContext context, object transaction)
     {
         if (
             (_first, earlier._first) is not (var (record, entities), var (undone, needed))
-            || undone.Loss != RecordLoss.Dropped
+            || undone.Loss is not (RecordLoss.Dropped or RecordLoss.Discarded)
             || entities >= needed
         )
             return false;
@@ -45,8 +45,7 @@ internal sealed class TransactionWork(DbContext context, object transaction)
         return OutboxTable.Describe(record.Row, likeness) == OutboxTable.Describe(undone.Row, likeness)
             && (
                 earlier._trackedEntity is { } sample
-                    ? context.TrackedEntities().Any(each => each == sample)
-                        && !context.TrackedEntities().All(record.Saves[^1].Includes)
+                    ? context.TrackedEntities().Any(each => each == sample) && !record.Saves[^1].StartsOverWith(sample)
                     : entities == 0
             );
     }

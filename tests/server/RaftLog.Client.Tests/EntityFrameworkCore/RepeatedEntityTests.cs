@@ -104,6 +104,46 @@ public class RepeatedEntityTests
             await Assert.ThrowsAsync<InvalidOperationException>(() => second.SaveChangesAsync(Ct));
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_record_is_not_repeated_without_its_deletion(bool discards) => RunAsync([], async (shop, _) =>
+        {
+            if (++_attempts == 1)
+            {
+                shop.AddRange(new Account { Id = 1 }, new Account { Id = 2 });
+                await shop.SaveChangesAsync(Ct);
+                shop.Remove(shop.Accounts.Local.Single(static each => each.Id == 2));
+            }
+
+            await using var early = discards ? null : await shop.Database.BeginTransactionAsync(Ct);
+            if (discards)
+                shop.DiscardRecords();
+            shop.Accounts.Local.Single().Entries = $"{_attempts}";
+            await Faults.AddRecordAsync(shop, _attempts);
+            await using var late = discards ? await shop.Database.BeginTransactionAsync(Ct) : null;
+            var failure = await Record.ExceptionAsync(() => shop.SaveChangesAsync(Ct));
+            if (_attempts == 1)
+                throw new TimeoutException();
+
+            Assert.Contains("but not all its changes", failure?.Message, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public Task An_aggregate_that_has_replaced_a_value_needs_its_event_in_another_context() =>
+        RunAsync([], async (first, second) =>
+        {
+            var customer = first.Add(new Customer()).Entity;
+            await first.SaveChangesAsync(Ct);
+            (customer.Address, customer.Version, _faults.Next) = (new() { City = "Bergen" }, 1, Fault.Statement);
+            _faults.Events.Enqueue(1);
+            await Assert.ThrowsAsync<DbUpdateException>(() => first.SaveChangesAsync(Ct));
+
+            second.Update(customer);
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => second.SaveChangesAsync(Ct));
+        });
+
     [Fact]
     public Task A_retry_replaces_the_record_of_a_deletion_that_was_rolled_back() =>
         RunAsync(["k:2"], async (shop, other) =>
