@@ -165,6 +165,7 @@ part_operations() {
   tools=s3 chaos "rotating credentials" rotation --cli "$cli"
   job=release chaos "securing a live cluster" securing --slack 3 --cli "$cli"
   chaos "the runbook's commands" operations --page docs/operating/runbook.md --slack 3 --cli "$cli"
+  run "the tutorial" $programs/isolated $programs/tutorial.sh "$cli"
   run "the commands of the operations manual" bash $programs/manual.sh "$broker" "$cli"
   run "dashboards and alerts in Prometheus" bash $programs/monitoring.sh "$broker" "$cli"
   run "the figures and alerts of incidents" bash $programs/incidents.sh "$broker" "$cli"
