@@ -1,4 +1,6 @@
 using System.IO.Pipelines;
+using RaftLog.Records;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Cli.Tests;
 
@@ -198,6 +200,20 @@ public class TopicTests(LiveCluster live)
 
         (await waiting.Ended).Fails(ExitCode.Conflict, "recreated");
         Assert.Equal(["a", "b", "c"], (await scene.DoAsync("consume orders --until end")).Lines);
+    }
+
+    [Fact]
+    public async Task Trim_by_time_deletes_no_record_of_unknown_age()
+    {
+        await using var open = await LiveCluster.StartAsync(1, allowsEveryoneIfNoAcl: true);
+        var scene = new CliScenario(open);
+        await scene.DoAsync("topic create orders -p 1");
+        using var client = await RawClient.ConnectAsync(open.Cluster[1].Server!.KafkaEndpoints[0]);
+        await client.ProduceAsync(scene.Orders, new RecordBatchBuilder().Append(-1, default, "new"u8).ToArray());
+
+        (await scene.RunAsync("topic trim orders --before -7d --yes")).Fails(ExitCode.Conflict, "has no timestamp");
+
+        Assert.Equal(["new"], (await scene.DoAsync("consume orders --until end")).Lines);
     }
 
     [Fact]
