@@ -41,6 +41,11 @@ internal static class OAuthChecks
                 errors.Add($"{path}.{key}", $"has no effect, because {reason}");
         }
 
+        if (oauth.GroupsClaim is ['$', ..])
+            errors.Add(
+                $"{path}.groupsClaim",
+                "is not a JsonPath; write the claim's name, such as groups or realm_access.roles"
+            );
         if (isUsed && oauth.JwksUrl is not null && oauth.JwksFile is not null)
             errors.Add($"{path}.jwksUrl", $"conflicts with {path}.jwksFile; set only one of them");
         if (isUsed && oauth.JwksTokenFile is not null && oauth.JwksFile is not null)

@@ -139,19 +139,26 @@ internal sealed class OAuthTokenValidator : IDisposable
 
     private static TokenVerdict Postpone(string problem) => Reject(problem) with { IsPostponed = true };
 
-    /// <summary>Returns the claim's value or items. A claim's own name may contain dots, as a URL does.</summary>
-    private List<JsonElement> GroupsOf(JsonWebToken token)
-    {
-        if (_options.GroupsClaim is not { } name)
-            return [];
-        var value = JsonElement.Parse(Base64UrlEncoder.DecodeBytes(token.EncodedPayload));
-        foreach (var step in value.TryGetProperty(name, out _) ? [name] : name.Split('.'))
-        {
-            if (value.ValueKind != JsonValueKind.Object || !value.TryGetProperty(step, out value))
-                return [];
-        }
+    /// <summary>Returns the claim's value or items.</summary>
+    private List<JsonElement> GroupsOf(JsonWebToken token) =>
+        _options.GroupsClaim is { } name
+            ? ItemsAt(JsonElement.Parse(Base64UrlEncoder.DecodeBytes(token.EncodedPayload)), name)
+            : [];
 
-        return value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray()] : [value];
+    /// <summary>A name in the path may contain dots itself, as a URL or a client id does.</summary>
+    private static List<JsonElement> ItemsAt(JsonElement parent, string path)
+    {
+        if (parent.ValueKind != JsonValueKind.Object)
+            return [default]; // which is no name, so the token is rejected
+        if (parent.TryGetProperty(path, out var value))
+            return value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray()] : [value];
+        return
+        [
+            .. parent
+                .EnumerateObject()
+                .Where(each => path.StartsWith(each.Name + ".", StringComparison.Ordinal))
+                .SelectMany(each => ItemsAt(each.Value, path[(each.Name.Length + 1)..])),
+        ];
     }
 
     /// <summary>A token whose groups are unknown is rejected, because it would escape their deny ACLs.</summary>

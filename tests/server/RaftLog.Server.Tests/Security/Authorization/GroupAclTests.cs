@@ -50,12 +50,14 @@ public sealed class GroupAclTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("""  ,"realm.roles":["finance"]""", HttpStatusCode.OK)]
-    [InlineData("""  ,"realm":{"roles":["finance"]}""", HttpStatusCode.OK)]
-    [InlineData("""  ,"realm":"finance" """, HttpStatusCode.Forbidden)]
+    [InlineData("""  ,"realm.a.roles":["finance"]""", HttpStatusCode.OK)]
+    [InlineData("""  ,"realm":{"a":{"roles":["finance"]}}""", HttpStatusCode.OK)]
+    [InlineData("""  ,"realm.a":{"roles":["finance"]}""", HttpStatusCode.OK)]
+    [InlineData("""  ,"realm":{}""", HttpStatusCode.Forbidden)]
+    [InlineData("""  ,"realm":"finance" """, HttpStatusCode.Unauthorized)]
     public async Task A_claim_with_dots_may_be_nested(string claims, HttpStatusCode expected)
     {
-        await StartAsync("realm.roles");
+        await StartAsync("realm.a.roles");
 
         var reply = await _broker.WithToken(_broker.Issuer.TokenFor("anna", more: claims)).SendAsync("topics/orders");
 
