@@ -30,7 +30,6 @@ internal sealed partial class LegacyFetch(
 )
 {
     private const short TimestampsFromVersion = 2;
-    private const short ClientRotatesFromVersion = 3;
 
     internal async Task<IWireMessage?> RunAsync(LegacyRequest legacy, FetchRequest request)
     {
@@ -55,7 +54,7 @@ internal sealed partial class LegacyFetch(
             quotas.RecordFetched(context, converter.Bytes);
         if (converter.Bytes == 0 && partitions.Exists(static each => each.IsWithheld))
             await Task.Delay(FetchOperation.ResourceWait, time);
-        return ResponseOf(partitions);
+        return ResponseOf(partitions, isEmpty: converter.Bytes == 0);
     }
 
     private static List<FetchedMessages> PartitionsOf(FetchRequest request) =>
@@ -68,13 +67,13 @@ internal sealed partial class LegacyFetch(
         ];
 
     /// <summary>
-    /// Before v3, a client may list its partitions in a fixed order. Each must be first at times, because the last may
-    /// not fit, and because only the first gets a batch that exceeds its limit. The turns ignore the client's order,
-    /// since two rotations would add up and skip partitions.
+    /// A client may list its partitions in a fixed order. Each must be first at times, because the last may not fit,
+    /// and because only the first gets a message that exceeds its limit. The turns ignore the client's order, since two
+    /// rotations would add up and skip partitions.
     /// </summary>
     private static List<FetchedMessages> InReadOrder(RequestContext context, List<FetchedMessages> partitions)
     {
-        if (context.Version >= ClientRotatesFromVersion || partitions.Count == 0)
+        if (partitions.Count == 0)
             return partitions;
         var sorted = partitions
             .OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)
@@ -115,7 +114,7 @@ internal sealed partial class LegacyFetch(
         return request;
     }
 
-    private static FetchResponse ResponseOf(List<FetchedMessages> partitions) =>
+    private static FetchResponse ResponseOf(List<FetchedMessages> partitions, bool isEmpty) =>
         new()
         {
             Responses =
@@ -125,7 +124,7 @@ internal sealed partial class LegacyFetch(
                 {
                     PartitionIndex = each.Partition.Partition,
                     ErrorCode = each.Error,
-                    HighWatermark = each.IsWithheld ? -1 : each.HighWatermark, // KP-35
+                    HighWatermark = each.IsWithheld && isEmpty ? -1 : each.HighWatermark, // KP-35
                     Records = each.Messages.WrittenMemory,
                 } by each.Partition.Topic into topic
                 select new FetchResponse.FetchableTopicResponse { Topic = topic.Key, Partitions = [.. topic] },
@@ -159,7 +158,11 @@ internal sealed partial class LegacyFetch(
 
         // The memory is measured now, because one produce can end the long polls of many consumers.
         var pressure = context.MemoryPressure;
-        converter.LimitTo(FetchOperation.BytesAvailable(context, pressure), pressure != MemoryPressure.Exhausted);
+        var available = FetchOperation.BytesAvailable(context, pressure);
+        converter.LimitTo(
+            quotas.AreSet ? quotas.FetchBytesMax(context, available) : available,
+            pressure != MemoryPressure.Exhausted
+        );
         foreach (var topic in fetched.Responses)
         {
             foreach (var row in topic.Partitions)

@@ -9,6 +9,8 @@ namespace RaftLog.Server.Tests.KafkaApi.Legacy;
 
 public sealed class LegacyFetchTests(SharedBroker shared) : IClassFixture<SharedBroker>
 {
+    private const int BytesPerSecond = 2000;
+
     private readonly string _topic = shared.NewTopicName();
 
     [Theory]
@@ -89,20 +91,23 @@ public sealed class LegacyFetchTests(SharedBroker shared) : IClassFixture<Shared
         }
     }
 
-    [Fact]
-    public async Task A_client_that_rotates_its_partitions_gets_each_in_turn()
+    [Theory]
+    [InlineData(2, 1)]
+    [InlineData(3, 0)]
+    public async Task Each_partition_gets_its_turn_whatever_the_clients_order(short version, int secondFirst)
     {
         using var client = await ConnectAsync(partitions: 2);
         List<int> served = [];
         foreach (var partition in (int[])[0, 1])
             await client.ProduceAsync(_topic, Batches.Of("oversized"), partition: partition);
 
-        foreach (var first in (int[])[0, 1])
+        foreach (var first in (int[])[0, secondFirst])
         {
             var request = Batches.Fetch(_topic, first, 0);
             request.Topics[0].Partitions.Add(new() { Partition = 1 - first });
             request.Topics[0].Partitions.ForEach(static each => each.PartitionMaxBytes = 1);
-            var response = await client.RoundTripAsync<FetchRequest, FetchResponse>(request, 2);
+            var response = await client.RoundTripAsync<FetchRequest, FetchResponse>(request, version);
+            Assert.All(response.Responses[0].Partitions, static each => Assert.Equal(1, each.HighWatermark));
             served.Add(response.Responses[0].Partitions.Single(static each => each.Records.Length > 0).PartitionIndex);
         }
 
@@ -148,20 +153,10 @@ public sealed class LegacyFetchTests(SharedBroker shared) : IClassFixture<Shared
     public async Task The_quota_counts_the_bytes_of_the_messages(CompressionCodec codec, int bytesMax, bool isThrottled)
     {
         await using var broker = await TestBroker.StartAsync();
-        using var client = await broker.ConnectAsync();
-        await client.CreateTopicAsync(_topic);
+        using var client = await ConnectWithQuotaAsync(broker);
         await client.ProduceAsync(
             _topic,
             Batches.Of(new RecordBatchOptions { Codec = codec }, "a", new string('x', 90_000))
-        );
-        var quota = new AlterClientQuotasRequest.EntryData
-        {
-            Entity = [new() { EntityType = "client-id", EntityName = "raw" }],
-            Ops = [new() { Key = "consumer_byte_rate", Value = 2000 }],
-        };
-        await client.RoundTripAsync<AlterClientQuotasRequest, AlterClientQuotasResponse>(
-            new() { Entries = [quota] },
-            1
         );
         var request = Batches.Fetch(_topic, 0, isThrottled ? 1 : 0);
         request.Topics[0].Partitions[0].PartitionMaxBytes = bytesMax;
@@ -170,6 +165,17 @@ public sealed class LegacyFetchTests(SharedBroker shared) : IClassFixture<Shared
 
         Assert.Single(response.Only().Messages());
         Assert.Equal(isThrottled, response.ThrottleTimeMs > 0);
+    }
+
+    [Fact]
+    public async Task A_compressed_batch_does_not_expand_beyond_the_quotas_burst()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await ConnectWithQuotaAsync(broker);
+        var values = Enumerable.Repeat(new string('x', 1000), 500).ToArray();
+        await client.ProduceAsync(_topic, Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Gzip }, values));
+
+        Assert.InRange((await FetchAsync(client, 0)).Records.Length, 1, 10 * BytesPerSecond);
     }
 
     [Fact]
@@ -190,6 +196,22 @@ public sealed class LegacyFetchTests(SharedBroker shared) : IClassFixture<Shared
                 new(ControlRecordType.Commit, producer, 0, CoordinatorEpoch: 0, TimestampMs: 1),
                 MarkerKind.KeepsEpoch
             );
+
+    private async Task<RawClient> ConnectWithQuotaAsync(TestBroker broker)
+    {
+        var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
+        var quota = new AlterClientQuotasRequest.EntryData
+        {
+            Entity = [new() { EntityType = "client-id", EntityName = "raw" }],
+            Ops = [new() { Key = "consumer_byte_rate", Value = BytesPerSecond }],
+        };
+        await client.RoundTripAsync<AlterClientQuotasRequest, AlterClientQuotasResponse>(
+            new() { Entries = [quota] },
+            1
+        );
+        return client;
+    }
 
     private async Task<RawClient> ConnectAsync(int partitions = 1)
     {
