@@ -69,7 +69,7 @@ internal sealed class GssapiExchange(KerberosService service, Func<Func<SaslStep
         var (client, own) = _context.ReadPrincipals();
 
         // The KDC has vouched for the principal, so it may be logged.
-        _user = service.Rules.NameOf(client, own[(own.LastIndexOf('@') + 1)..]);
+        _user = service.Rules.NameOf(client, service.Realm ?? own[(own.LastIndexOf('@') + 1)..]);
         if (_user is null)
             return Fail(
                 $"no rule of sasl.kerberos.principalRules maps {LoggedId.Of(client)} to a name without / and @"

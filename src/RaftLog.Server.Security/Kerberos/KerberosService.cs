@@ -8,6 +8,9 @@ namespace RaftLog.Server.Security.Kerberos;
 /// <param name="Rules">Maps the clients' principals to users.</param>
 internal sealed record KerberosService(string Keytab, string Name, KerberosNameRules Rules)
 {
+    /// <summary>The realm of the rule <c>DEFAULT</c>; null for that of the key for which a ticket was issued.</summary>
+    internal string? Realm { get; private init; }
+
     /// <param name="options">The validated options.</param>
     /// <param name="section">The options' configuration section.</param>
     /// <exception cref="BrokerStartException">The library is missing, or the keytab is unusable.</exception>
@@ -20,7 +23,7 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
             var credential = Gss.AcquireCredential(keytab, options.ServiceName);
             _ = Gss.ReleaseCredential(out _, ref credential);
             RequireReplayCache(section);
-            return new(keytab, options.ServiceName, new(options.PrincipalRules));
+            return new(keytab, options.ServiceName, new(options.PrincipalRules)) { Realm = DefaultRealm.Read() };
         }
         catch (GssException e)
         {
