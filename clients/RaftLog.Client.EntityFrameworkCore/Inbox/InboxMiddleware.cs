@@ -30,6 +30,9 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
     /// <summary>The rows by which this attempt checks its database; null if it cannot.</summary>
     private InboxProgress.Expectation? _expected;
 
+    /// <summary>The ids that the marks have while the handler runs; empty if they keep their own.</summary>
+    private List<Guid> _temporaryIds = [];
+
     private bool _isInHandler;
 
     /// <summary>A retry rule applies only to the handler's own statements.</summary>
@@ -170,10 +173,8 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
             return false;
         }
 
-        if (db.IsMySql())
-            await _table.ConfirmAsync(marks, time.GetUtcNow().ToUnixTimeMilliseconds(), ct).ConfigureAwait(false);
-        else
-            await RequireMarkAsync(marks[0], ct).ConfigureAwait(false);
+        await _table.ChangeIdsAsync(_temporaryIds, marks, ct).ConfigureAwait(false);
+        await RequireMarkAsync(marks[0], ct).ConfigureAwait(false);
 
         // The application's code also runs in and after the save.
         await db.SaveChangesAsync(ct).ConfigureAwait(false);
@@ -212,8 +213,10 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
         ids = fresh.ConvertAll(static each => each.First);
         if (ids.Count > 0)
             await _table.InsertAsync(ids, time.GetUtcNow().ToUnixTimeMilliseconds(), ct).ConfigureAwait(false);
-        if (ids.Count > 0 && db.IsMySql())
-            await _table.WithdrawAsync(ids, ct).ConfigureAwait(false);
+
+        // In MySQL, a handler's statement can commit implicitly, and must not commit the marks of a failing attempt.
+        _temporaryIds = db.IsMySql() ? ids.ConvertAll(static _ => Guid.NewGuid()) : [];
+        await _table.ChangeIdsAsync(ids, _temporaryIds, ct).ConfigureAwait(false);
         return ids;
     }
 }

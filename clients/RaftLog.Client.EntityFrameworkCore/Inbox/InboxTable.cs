@@ -1,4 +1,3 @@
-using System.Data.Common;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
@@ -76,34 +75,13 @@ internal sealed class InboxTable(DbContext context)
     internal Task InsertAsync(List<Guid> ids, long nowMs, CancellationToken ct) =>
         new TableSql(context, Name).InsertAsync(ids.ConvertAll(id => new Row { [Id] = id, [HandledAtMs] = nowMs }), ct);
 
-    /// <summary>
-    /// Deletes new marks, but keeps their locks. In MySQL, a handler's statement can commit implicitly, and must not
-    /// commit them.
-    /// </summary>
-    internal async Task WithdrawAsync(List<Guid> ids, CancellationToken ct)
+    /// <summary>Gives marks other ids. The transaction keeps its locks on the old ids.</summary>
+    internal async Task ChangeIdsAsync(List<Guid> ids, List<Guid> newIds, CancellationToken ct)
     {
-        // With a list of keys, MySQL may scan the table, and wait for the marks of other transactions.
-        foreach (var id in ids)
-            await Rows.Where(row => Property<Guid>(row, Id) == id).ExecuteDeleteAsync(ct).ConfigureAwait(false);
-        await context.Database.ExecuteSqlRawAsync("SAVEPOINT raftlog_inbox", ct).ConfigureAwait(false);
-    }
-
-    /// <summary>Inserts withdrawn marks again.</summary>
-    /// <exception cref="InvalidOperationException">Their transaction has ended, and its savepoint with it.</exception>
-    internal async Task ConfirmAsync(List<Guid> ids, long nowMs, CancellationToken ct)
-    {
-        try
-        {
-            await context.Database.ExecuteSqlRawAsync("RELEASE SAVEPOINT raftlog_inbox", ct).ConfigureAwait(false);
-        }
-        catch (DbException e) when (e.Data["Server Error Code"] is 1305)
-        {
-            throw new InvalidOperationException(
-                "The inbox's transaction ended while the handler ran. In MySQL, TRUNCATE and DDL commit it, so run them with another context."
-            );
-        }
-
-        await InsertAsync(ids, nowMs, ct).ConfigureAwait(false);
+        foreach (var (id, newId) in ids.Zip(newIds))
+            await Rows.Where(row => Property<Guid>(row, Id) == id)
+                .ExecuteUpdateAsync(set => set.SetProperty(static row => Property<Guid>(row, Id), newId), ct)
+                .ConfigureAwait(false);
     }
 
     /// <summary>Returns those of the rows that exist, with the offset if it is a progress row.</summary>

@@ -87,10 +87,9 @@ public class InboxFailureTests
 
         await StartAsync(scene, async shop =>
         {
-            if (Interlocked.Increment(ref attempts) > 1)
-                return;
             await shop.Database.ExecuteSqlRawAsync("TRUNCATE TABLE Accounts", Ct);
-            throw new FormatException("The first attempt fails.");
+            if (Interlocked.Increment(ref attempts) == 1)
+                throw new FormatException("The first attempt fails.");
         });
 
         await SendAsync(scene, "last");
