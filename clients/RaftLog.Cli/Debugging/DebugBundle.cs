@@ -54,9 +54,7 @@ internal sealed class DebugBundle : Verb
                 var cluster = snapshot is null
                     ? Task.CompletedTask
                     : BundleParts.AddClusterAsync(bundle, await run.ConnectAdminAsync(), snapshot);
-                var urls = run.Has(_endpoints)
-                    ? run.Get(_endpoints).Distinct()
-                    : (await AdvertisedUrls.OfAdminAsync(run, snapshot?.Cluster.ClusterId)).Take(1);
+                var urls = run.Has(_endpoints) ? run.Get(_endpoints).Distinct() : [await FindUrlAsync(run, snapshot)];
                 await Task.WhenAll([cluster, .. urls.Select(url => AddAsync(run, bundle, url, snapshot))]);
 
                 var missing = Cell.Table(
@@ -95,6 +93,22 @@ internal sealed class DebugBundle : Verb
         {
             bundle.MarkMissing("cluster", $"{failure.Message} {failure.Reason}");
             return null;
+        }
+    }
+
+    /// <summary>Returns the advertised URL if it leads to this cluster, or else the settings' URL.</summary>
+    private static async Task<Uri> FindUrlAsync(Invocation run, ClusterStateSnapshot? snapshot)
+    {
+        var url = (await AdvertisedUrls.OfAdminAsync(run, snapshot?.Cluster.ClusterId))[0];
+        try
+        {
+            if (url != run.Connection.Settings.AdminUrl)
+                await GuessedEndpoint.RequireSameClusterAsync(run, url);
+            return url;
+        }
+        catch (CliException)
+        {
+            return run.Connection.Settings.AdminUrl;
         }
     }
 

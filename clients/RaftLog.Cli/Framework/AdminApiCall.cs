@@ -120,7 +120,13 @@ internal static class AdminApiCall
                     expectedClusterId is not null
                     && await GuessedEndpoint.FindMismatchAsync(run, endpoint, expectedClusterId) is { } mismatch
                 )
+                {
+                    // Behind a tunnel or a port mapping, the advertised URL can lead elsewhere.
+                    if (!settings.AdminUrls.Contains(urls[i]))
+                        continue;
                     throw mismatch;
+                }
+
                 var (status, body) = await endpoint.GetAsync(
                     AdminContract.ApiPrefix[1..] + path,
                     extraTimeout,
