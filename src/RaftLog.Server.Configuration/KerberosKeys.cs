@@ -31,7 +31,7 @@ internal static class KerberosKeys
             new NamesKey<ListenerKerberosOptions>(
                 "principalRules",
                 o => o.PrincipalRules,
-                "Maps a client's principal to a user, in the syntax of Kafka's `sasl.kerberos.principal.to.local.rules`. `DEFAULT` takes the first component of a principal in the broker's realm."
+                "Maps a client's principal to a user, in the syntax of Kafka's `sasl.kerberos.principal.to.local.rules`. `DEFAULT` takes the first component of a principal in the default realm."
             )
         );
 

@@ -206,6 +206,7 @@ internal sealed class ChangeSet(DbContext context, bool overridesSave)
                 : property.ValueGenerated.HasFlag(ValueGenerated.OnUpdate);
     }
 
+    /// <summary>True if the save had entities that are not owned, and the context tracks none of them now.</summary>
     private bool HasLostOwners()
     {
         var owners = NoEntities.Union(

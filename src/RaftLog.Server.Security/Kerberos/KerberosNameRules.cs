@@ -8,7 +8,7 @@ namespace RaftLog.Server.Security.Kerberos;
 /// that applies wins.
 /// </summary>
 /// <remarks>
-/// <c>DEFAULT</c> applies to the broker's realm, and gives the first component.
+/// <c>DEFAULT</c> applies to the default realm, and gives the first component.
 /// <c>RULE:[N:format](filter)s/pattern/replacement/g/L</c> applies to a principal of N components whose format matches
 /// the filter. In the format, <c>$0</c> is the realm. All parts after the brackets are optional.
 /// </remarks>

@@ -104,7 +104,7 @@ is_mapped() { sign_in Robot && ! raftlog topic create other && grep -q 'User:rob
 check "a rule maps a principal to a user, whose ACLs apply" is_mapped
 has_no_name() { sign_in billing/app && rejects 'no rule .* maps billing/app@RAFTLOG.TEST' raftlog topic list; }
 check "a principal without a simple name is rejected" has_no_name
-check "a client without a ticket is told so" rejects 'no Kerberos ticket' env KRB5CCNAME="$work/none" "$cli" topic list -b "$bootstrap" --sasl-mechanism GSSAPI
+check "a missing ticket is named as the cause" rejects 'no Kerberos ticket' env KRB5CCNAME="$work/none" "$cli" topic list -b "$bootstrap" --sasl-mechanism GSSAPI
 
 require "anna gets a ticket" sign_in anna
 check "a replayed token is rejected" expect 'its token is a replay' /usr/bin/python3 "$interop/kerberos_replay.py" "$bootstrap"

@@ -68,7 +68,7 @@ check "helm template: S3 keys" render s3 -f "$work/store.yaml"
 check "helm template: an Azure SAS" render azure --set objectStore.secret=raftlog-store,objectStore.keys.sasToken=AWS_SECRET_ACCESS_KEY,config.tiering.url=azure://account/container
 check "helm template: credentials under config" render inline "${inline[@]}" --set config.tiering.secretKey=hidden3
 check "helm template: another credential" render rotated "${inline[@]}" --set config.tiering.secretKey=hidden4
-check "helm template: every key of broker.yaml" render every -f "$work/every-key.yaml"
+check "helm template: every config key" render every -f "$work/every-key.yaml"
 check "helm template: legacy selectors" render legacy --set selectors=legacy
 check "helm template: replicas=0" render zero "${secure[@]}" --set replicas=0
 check "helm template: four stopped brokers" render stopped "${secure[@]}" --set replicas=4,stopped=true
