@@ -36,7 +36,10 @@ internal sealed class HostedGroups(
     internal override string Contents =>
         $"{_machine.GroupsCount} groups with {_machine.OffsetsCount} committed offsets";
 
-    internal override long? NextTimerMs => _machine.NextTimerMs;
+    /// <summary>True if the log would reject the due moves, which would reload the shard.</summary>
+    private bool MustPostponeMoves => _machine.HasDueMoves && shard.Partition.LacksInSyncReplicas;
+
+    internal override long? NextTimerMs => MustPostponeMoves ? null : _machine.NextTimerMs;
 
     internal override bool IsRebalancing => _machine.HasRebalancingGroup();
 
@@ -102,7 +105,8 @@ internal sealed class HostedGroups(
 
     internal void Serve(GroupCall call, in DecisionTime now)
     {
-        MoveOffsets(now, call.NamesMember);
+        if (call.NamesMember || !MustPostponeMoves)
+            MoveOffsets(now, call.NamesMember);
         if (call.Offsets is null || !Fenced.TryHold(call, call.Offsets))
             Apply(call.Decide(_machine, now), now);
     }

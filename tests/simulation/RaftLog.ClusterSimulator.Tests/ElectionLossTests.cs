@@ -168,6 +168,23 @@ public sealed class ElectionLossTests : RecoveryScenario
         });
 
     [Fact]
+    public Task Offsets_can_be_fetched_while_their_move_waits_for_in_sync_replicas() =>
+        SimulateAsync(async () =>
+        {
+            var offsets = new TopicPartition(TopicNames.ConsumerOffsets, 0);
+            await StartAsync(Doomed, Safe, isV2: true);
+            var end = await Cluster.ProduceAsync(Output.Topic) + 1;
+            await Cluster.Operator.CommitAsync("g", Output, end);
+            await Cluster.MoveAsync(offsets, Doomed);
+            await Cluster.LoseAsync(4, 5);
+
+            await ElectAsync(Output);
+            await ElectAsync(offsets);
+
+            Assert.Equal(end, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+        });
+
+    [Fact]
     public Task An_election_says_that_compacted_commits_cannot_be_listed() =>
         SimulateAsync(async () =>
         {
