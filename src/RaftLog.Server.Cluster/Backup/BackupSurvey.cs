@@ -2,6 +2,7 @@ using RaftLog.Admin.Planning;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
+using RaftLog.Replication.Shares;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Server.Cluster.Backup;
@@ -106,6 +107,11 @@ internal sealed record BackupSurvey(
     {
         var settings = Metadata.SettingsOf(point.Topic, configs);
         if (point.Backup is not { } backup || !settings.CleanupPolicy.HasFlag(CleanupPolicy.Delete))
+            yield break;
+        if (
+            settings.Get(TopicConfigs.ShareRetentionPolicy) == TopicConfigs.ShareRetentionWait
+            && ShareRewind.GroupsOf(backup).Any()
+        )
             yield break;
         if (
             settings.Get(TopicConfigs.RetentionMs) >= 0
