@@ -27,8 +27,11 @@ internal sealed class DeletedTopics(GroupContext context)
     /// <summary>Drops the times that a whole round of expiry checks has already acted on.</summary>
     internal void Prune(long nowMs)
     {
-        var ageMaxMs = context.Settings.DeletedTopicRetentionMs + (3 * context.Settings.RetentionCheckMs);
-        foreach (var (topicId, _) in _noticedAtMs.Where(each => nowMs - each.Value > ageMaxMs))
+        var (retentionMs, checkedMs) = (
+            context.Settings.DeletedTopicRetentionMs,
+            nowMs - (3 * context.Settings.RetentionCheckMs)
+        );
+        foreach (var (topicId, _) in _noticedAtMs.Where(each => checkedMs - each.Value > retentionMs))
             _noticedAtMs.Remove(topicId);
     }
 }

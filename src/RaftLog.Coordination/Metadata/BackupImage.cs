@@ -40,6 +40,9 @@ public sealed record BackupImage(string Id)
     /// <summary>True while the leaders copy the objects of the sources to the cluster's own folder.</summary>
     public bool IsDetaching { get; init; }
 
+    /// <summary>True while a topic that the cluster's restore left out stays in the backup that it came from.</summary>
+    public bool MayRestoreFromSource => RestoredFrom is { } source && !TakenOver.Contains(source);
+
     /// <summary>Returns the plan from which a partition's first replicas start; null if they start empty.</summary>
     public string? PlanOf(Guid topic, int partition) =>
         RestoredTopics.TryGetValue(topic, out var restored) && partition < restored.Partitions ? restored.Plan : null;

@@ -3,7 +3,6 @@ using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Replication.Tiering;
-using RaftLog.Storage.Objects;
 
 namespace RaftLog.Server.Cluster.Backup;
 
@@ -11,7 +10,10 @@ namespace RaftLog.Server.Cluster.Backup;
 /// Plans the positions of all groups in a restored cluster. Partitions end at different moments, so a group could be
 /// past input whose output is lost. An instance plans one restore.
 /// </summary>
-/// <remarks>The plan covers the excluded topics too, so it also holds once they are restored.</remarks>
+/// <remarks>
+/// The plan covers the offsets in excluded topics too. A share group's state is in its topic, so <see
+/// cref="TopicRestore"/> rewinds it later, by the plan's <see cref="RestorePlan.SafeMs"/>.
+/// </remarks>
 internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata cluster)
 {
     internal List<GroupRewind> Changes { get; } = [];
@@ -23,26 +25,24 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
     internal async Task<(BackupSurvey, RestoredPositions)> PlanAsync(BackupSurvey survey, bool keepsPositions)
     {
         var outputs = new OutputProgress(keepsPositions ? [] : OutputsOf(survey));
+        var completeMs = keepsPositions ? long.MaxValue : outputs.SafeMs + 1;
         if (!keepsPositions)
         {
-            var rewind = new QueueRewind(storage, cluster.Configs, survey, outputs);
-            var queues = await Concurrently.SelectAsync(survey.Partitions, rewind.ApplyAsync);
-            var later = await Concurrently.SelectAsync(survey.Excluded, rewind.ApplyAsync);
-            Warnings.AddRange(later.SelectMany(static each => each.Changes).Select(WarningOfExcluded));
-            survey = survey with { Partitions = Array.ConvertAll(queues, static each => each.Point) };
-            Changes.AddRange(queues.SelectMany(static each => each.Changes));
+            (survey, var queues) = await new QueueRewind(storage, cluster.Configs, survey, completeMs).ApplyAsync();
+            Changes.AddRange(queues);
         }
 
+        // An excluded partition branches only when it is restored.
         var branchId = cluster.NewTopicId();
-        var level8SafeMs = keepsPositions ? long.MaxValue : outputs.SafeMs + 1;
         var branches = survey
-            .Partitions.Concat(survey.Excluded)
+            .Partitions.Select(point => (Point: point, Branch: point.BranchAs(branchId)))
+            .Concat(survey.Excluded.Select(static point => (Point: point, Branch: point.Topic.BranchOf(point.Index))))
             .ToDictionary(
-                static point => (point.Topic.Name, point.Index),
-                point => (TopicId: point.Topic.Id, Branch: point.BranchAs(branchId))
+                static each => (each.Point.Topic.Name, each.Point.Index),
+                static each => (TopicId: each.Point.Topic.Id, each.Branch)
             );
         var hasBranches = cluster.Image.FormatLevel >= ClusterFeatures.BranchLevel;
-        var earlier = hasBranches ? await ReadEarlierPlanAsync(survey.Metadata.Image) : null;
+        var earlier = hasBranches ? await RestorePlan.ReadOfClusterAsync(storage.Client, survey.Metadata.Image) : null;
 
         var shards = await Concurrently.SelectAsync(
             [
@@ -54,7 +54,7 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
             shard =>
                 hasBranches
                     ? PlanShardAsync(survey.Id, shard.Backup, outputs.SafeMs, branches, earlier)
-                    : PlanLevel8ShardAsync(shard.Backup, level8SafeMs, survey, shard.CompleteMs)
+                    : PlanLevel8ShardAsync(shard.Backup, completeMs, survey, shard.CompleteMs)
         );
         Report(survey, shards);
         var rows = survey.Partitions.Select(point =>
@@ -62,7 +62,7 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
         );
         var positions = new RestoredPositions([.. rows])
         {
-            SafeMs = level8SafeMs,
+            SafeMs = completeMs,
             OffsetBatches = hasBranches ? [.. shards.SelectMany(static each => each.Batches)] : null,
         };
         return (survey, positions);
@@ -111,10 +111,6 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
         };
     }
 
-    /// <summary>A share group's state is in its partition, and returns unchanged with it.</summary>
-    private static string WarningOfExcluded(GroupRewind each) =>
-        $"Share group {each.Group} is ahead of its output in the excluded {each.Topic}-{each.Partition}. If you restore that topic, run this before its workers start: raftlog group seek {each.Group} -t {each.Topic} -p {each.Partition} --to @{each.To}";
-
     /// <summary>A group may have written to any partition, also of a topic that is newer than the metadata.</summary>
     private static List<(string Name, long CompleteMs)> OutputsOf(BackupSurvey survey) =>
         [
@@ -143,31 +139,9 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
             yield return $"Transactions have committed offsets, and these topics are not backed up: {string.Join(", ", topics)}. If a group's output went there, rewind it with 'raftlog group seek'.";
     }
 
-    /// <summary>Returns the plan from which the backup's own cluster was restored, if it is still stored.</summary>
-    private async Task<RestorePlan?> ReadEarlierPlanAsync(MetadataImage source)
-    {
-        if (
-            !source.TryGetTopic(TopicNames.ConsumerOffsets, out var topic)
-            || source.Backup?.PlanOf(topic.Id, 0) is not { } key
-        )
-            return null;
-        try
-        {
-            return await RestorePlan.ReadAsync(storage.Client, key);
-        }
-        catch (ObjectStoreException e) when (e.IsBadObject)
-        {
-            return null;
-        }
-    }
-
     private void Report(BackupSurvey survey, Shard[] shards)
     {
         Changes.AddRange(shards.SelectMany(static each => each.Changes));
-        if (survey.Excluded.Length > 0)
-            Warnings.Add(
-                $"Groups keep their offsets in an excluded topic for {Units.FormatMilliseconds((long)storage.Options.LongDelay.TotalMilliseconds)}. If you restore it later than that, set them with 'raftlog group seek' before the consumers start."
-            );
         if (shards.Any(static each => each.HasTransactions))
             Warnings.AddRange(WarningsOfOutputs(survey));
         if (shards.SelectMany(static each => each.Overtaken).ToList() is [_, ..] groups)

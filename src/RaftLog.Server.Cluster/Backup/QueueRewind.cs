@@ -1,4 +1,3 @@
-using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Replication.Shares;
 using RaftLog.Replication.Tiering;
@@ -9,18 +8,32 @@ namespace RaftLog.Server.Cluster.Backup;
 /// Moves a share group back if its partition was uploaded later than its output. A record would otherwise be restored
 /// as finished, without its dead letter or the records that its worker wrote.
 /// </summary>
+/// <param name="outputCompleteMs">The time before which all output is restored, in Unix ms.</param>
 internal sealed class QueueRewind(
     RemoteStorage storage,
     ConfigLookup configs,
     BackupSurvey survey,
-    OutputProgress outputs
+    long outputCompleteMs
 )
 {
     private const string Reason = "The output or the dead letters of its last records may be missing.";
 
     private readonly ILookup<string, RestorePoint> _topics = survey.Partitions.ToLookup(static each => each.Topic.Name);
 
-    internal async Task<(RestorePoint Point, List<GroupRewind> Changes)> ApplyAsync(RestorePoint point)
+    /// <summary>Returns the survey with the rewound share groups.</summary>
+    internal async Task<(BackupSurvey Survey, List<GroupRewind> Changes)> ApplyAsync()
+    {
+        var queues = await Concurrently.SelectAsync(survey.Partitions, ApplyAsync);
+        return (
+            survey with
+            {
+                Partitions = Array.ConvertAll(queues, static each => each.Point),
+            },
+            [.. queues.SelectMany(static each => each.Changes)]
+        );
+    }
+
+    private async Task<(RestorePoint Point, List<GroupRewind> Changes)> ApplyAsync(RestorePoint point)
     {
         List<GroupRewind> changes = [];
         if (point.Backup is not { } backup)
@@ -28,7 +41,7 @@ internal sealed class QueueRewind(
         foreach (var group in ShareRewind.GroupsOf(backup))
         {
             // A state has only the outcomes from before its time.
-            var completeMs = Math.Min(outputs.SafeMs + 1, FindLettersCompleteMs(group) ?? long.MaxValue);
+            var completeMs = Math.Min(outputCompleteMs, FindLettersCompleteMs(group) ?? long.MaxValue);
             if (backup.TimeMs <= completeMs)
                 continue;
             var earlier = await new RestorePoints(storage, survey.Id, backup.Group)

@@ -1,3 +1,4 @@
+using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Objects;
@@ -7,7 +8,7 @@ namespace RaftLog.Server.Cluster.Backup;
 /// <summary>Fixes the manifest of each restored partition, so that all its replicas start with the same log.</summary>
 /// <param name="Partitions">The partitions that have a manifest.</param>
 /// <param name="BackupId">The folder that has the manifests.</param>
-/// <param name="SafeMs">The time after which the commits of transactions and redrives are rewound, in Unix ms.</param>
+/// <param name="SafeMs">The time before which the output of all groups is restored, in Unix ms.</param>
 internal sealed record RestorePlan(IReadOnlyList<RestorePlan.Item> Partitions, string BackupId, long SafeMs)
 {
     /// <summary>
@@ -51,6 +52,24 @@ internal sealed record RestorePlan(IReadOnlyList<RestorePlan.Item> Partitions, s
                 };
             }
         );
+    }
+
+    /// <summary>Returns the plan from which a cluster's groups were restored, if it is still stored.</summary>
+    internal static async Task<RestorePlan?> ReadOfClusterAsync(ObjectStoreClient store, MetadataImage image)
+    {
+        if (
+            !image.TryGetTopic(TopicNames.ConsumerOffsets, out var topic)
+            || image.Backup?.PlanOf(topic.Id, 0) is not { } key
+        )
+            return null;
+        try
+        {
+            return await ReadAsync(store, key);
+        }
+        catch (ObjectStoreException e) when (e.IsBadObject)
+        {
+            return null;
+        }
     }
 
     /// <summary>Returns the rewinds that a cluster has not uploaded if it was lost soon after this restore.</summary>

@@ -82,7 +82,9 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         else if (isLive && isReplaced && !(points[0].IsUploaded && replacement?.Uploads == true))
             points = Array.ConvertAll(points, static each => each.WithProblem(UploadsDisabled));
         points = WithOwnQueues(order, points);
-        var survey = Survey(order, metadata, points, continues: isLive && isReplaced && order.BeforeMs is null);
+        var (survey, rewinds) = await RewindQueuesAsync(
+            Survey(order, metadata, points, continues: isLive && isReplaced && order.BeforeMs is null)
+        );
         var restored = NewTopicOf(order, points[0]);
         var branches = Array.ConvertAll(points, point => point.BranchAs(restored.Id, SharesBranches(order.From)));
         var ofReplacement = replacement is null
@@ -99,6 +101,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         );
         return report with
         {
+            Rewinds = rewinds,
             Warnings =
             [
                 .. report.Warnings,
@@ -190,6 +193,17 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             : Array.ConvertAll(points, static point =>
                 point.Backup is { } stored ? point with { Backup = ShareRewind.WithoutGroups(stored) } : point
             );
+
+    /// <summary>
+    /// Rewinds the share groups as the cluster's restore would have done if it had included the topic. This cluster has
+    /// their output only as far as that restore has brought it back.
+    /// </summary>
+    private async Task<(BackupSurvey, List<GroupRewind>)> RewindQueuesAsync(BackupSurvey survey) =>
+        survey.Id == cluster.Image.Backup?.RestoredFrom
+        && await RestorePlan.ReadOfClusterAsync(backup.Storage.Client, cluster.Image)
+            is { SafeMs: < long.MaxValue } plan
+            ? await new QueueRewind(backup.Storage, cluster.Configs, survey, plan.SafeMs).ApplyAsync()
+            : (survey, []);
 
     /// <summary>Adds the problems that only the restore of a single topic has.</summary>
     /// <param name="continues">True if the topic gets its own latest state, whose retention applies already.</param>

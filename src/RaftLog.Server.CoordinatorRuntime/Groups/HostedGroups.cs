@@ -70,7 +70,10 @@ internal sealed class HostedGroups(
         if (image.FormatLevel >= ClusterFeatures.BranchLevel)
             settings = settings with
             {
-                DeletedTopicRetentionMs = (long)services.DeletedTopicRetention.TotalMilliseconds,
+                DeletedTopicRetentionMs =
+                    image.Backup?.MayRestoreFromSource == true
+                        ? long.MaxValue
+                        : (long)services.DeletedTopicRetention.TotalMilliseconds,
             };
         _machine.Settings = image.TryGetTopic(shard.Partition.Id.TopicId, out var topic)
             ? settings with

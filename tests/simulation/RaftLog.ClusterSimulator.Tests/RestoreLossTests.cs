@@ -139,6 +139,31 @@ public sealed class RestoreLossTests : RecoveryScenario
         });
 
     [Fact]
+    public Task An_excluded_topic_keeps_its_offsets_for_longer_than_a_deleted_topic() =>
+        SimulateAsync(async () =>
+        {
+            Alter = static options =>
+            {
+                options.Tiering.DeleteDelay = TimeSpan.FromSeconds(1);
+                options.Groups["offsets.retention.check.interval.ms"] = "1000";
+            };
+            await StartStandaloneAsync();
+            await Cluster.Operator.CommitAsync("g", Output, await Cluster.ProduceAsync(Output.Topic));
+            var backup = await BackUpAsync();
+            Cluster.Kill(1);
+            Cluster.Wipe(1);
+            await StartBrokerAsync(1);
+            await EventuallyAsync(async () =>
+                await Api.RestoreAsync(backup, new RestoreRequest(ExcludedTopics: [Output.Topic])) is not null
+            );
+            await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(2));
+
+            await RestoreAsync(backup, new(Output.Topic));
+
+            Assert.Equal(0, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+        });
+
+    [Fact]
     public Task A_replacement_needs_acceptance_if_uploads_were_paused_after_the_restore_point() =>
         SimulateAsync(async () =>
         {

@@ -422,8 +422,10 @@ public class ClusterRestoreTests
         Assert.DoesNotContain(progress.Partitions.Values, each => each.CompleteMs < before.ToUnixTimeMilliseconds());
     }
 
-    [Fact]
-    public async Task A_rejected_record_is_delivered_again_if_its_dead_letter_was_not_uploaded()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_rejected_record_is_delivered_again_if_its_dead_letter_was_not_uploaded(bool isRestoredLater)
     {
         var (store, lost) = await LoseAsync(static async scene =>
         {
@@ -435,10 +437,17 @@ public class ClusterRestoreTests
             );
             await UploadAsync(scene, scene.Orders);
         });
+        var source = store.Store.Objects.Keys.First().Split('/')[0];
         await using var live = await LiveCluster.StartAsync(1, store: store);
+        var shell = live.PlainAdministrator();
 
-        await live.PlainAdministrator().DoAsync("cluster restore");
+        if (isRestoredLater)
+            await shell.DoAsync(lost.Own("cluster restore --exclude orders"));
+        var outcome = await shell.DoAsync(
+            isRestoredLater ? $"topic restore {lost.Orders} --from={source}" : "cluster restore"
+        );
 
+        Assert.Contains("rewinds 1 group", outcome.Out + outcome.Error, StringComparison.Ordinal);
         await TakeAsync(live, lost, static job => job.AcceptAsync());
     }
 
