@@ -1,13 +1,10 @@
-using RaftLog.Admin.Models;
+using RaftLog.Admin.Planning;
 
 namespace RaftLog.Cli.Topics;
 
 /// <summary><c>raftlog topic trim</c></summary>
 internal sealed class TopicTrim : Verb
 {
-    /// <summary>The offsets before a cut in which to look for a record, among markers and gaps.</summary>
-    private const int CheckedOffsets = 16;
-
     private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic.");
     private readonly Option<PositionSpec?> _before = PositionSpec.Option(
         "--before",
@@ -44,8 +41,17 @@ internal sealed class TopicTrim : Verb
         var found = await before.ResolveOffsetsAsync(admin, topic, run.Get(_partitions), run.Token);
         var cuts = found.Select(cut => logs.GetValueOrDefault(cut.Key).TrimBefore(cut.Key, cut.Value)).ToList();
         var offsets = cuts.ToDictionary(static cut => cut.Partition, static cut => cut.NewStartOffset.Value);
-        if (before.IsTime)
-            await RequireTimestampsAsync(run, topic, cuts.FindAll(static cut => cut.Deleted > 0));
+        if (
+            before.IsTime
+            && await TrimByTime.FindProblemAsync(cuts, ranges => ReadLastTimestampsAsync(run, topic, ranges))
+                is { } problem
+        )
+            throw new CliException(
+                ExitCode.Conflict,
+                $"Topic {topic} cannot be trimmed by time.",
+                problem,
+                TrimByTime.Remedy
+            );
         var rows = cuts.Select(static cut => new Row
         {
             { "partition", cut.Partition },
@@ -77,36 +83,24 @@ internal sealed class TopicTrim : Verb
             run.Terminal.WriteInfo("Disk space is freed only for segments whose records are all deleted.");
     }
 
-    /// <summary>
-    /// A lookup by time passes over records without a timestamp, however new they are. The last record that would be
-    /// deleted shows whether all are old.
-    /// </summary>
-    private static async Task RequireTimestampsAsync(Invocation run, string topic, List<TrimmedPartition> cuts)
+    private static async Task<Dictionary<int, long>?> ReadLastTimestampsAsync(
+        Invocation run,
+        string topic,
+        Dictionary<int, LogRange> ranges
+    )
     {
-        if (cuts.Count == 0)
-            return;
-        var from = cuts.ToDictionary(
-            static cut => cut.Partition,
-            static cut => Math.Max(cut.StartOffset.Value, cut.NewStartOffset.Value - CheckedOffsets)
-        );
-        var until = cuts.ToDictionary(static cut => cut.Partition, static cut => cut.NewStartOffset.Value);
+        var from = Position.AtOffsets(ranges.ToDictionary(static each => each.Key, static each => each.Value.Start));
+        var until = Position.AtOffsets(ranges.ToDictionary(static each => each.Key, static each => each.Value.End));
         await using var reader = (await run.ConnectAsync()).CreateReader(
             topic,
             new ReaderOptions<byte[], byte[]> { Isolation = Isolation.ReadUncommitted }
         );
-        var isUntimed = await BestEffortQuery.RunAsync(run, "the last records to delete", async ct =>
+        return await BestEffortQuery.RunAsync(run, "the last records to delete", async ct =>
         {
-            SortedDictionary<int, bool> last = [];
-            await foreach (var record in reader.ReadAsync(Position.AtOffsets(from), Position.AtOffsets(until), ct))
-                last[record.Partition] = record.Timestamp < DateTimeOffset.UnixEpoch;
+            Dictionary<int, long> last = [];
+            await foreach (var record in reader.ReadAsync(from, until, ct))
+                last[record.Partition] = record.Timestamp.ToUnixTimeMilliseconds();
             return last;
         });
-        if (isUntimed?.Where(static each => each.Value).Select(static each => each.Key).ToList() is [var first, ..])
-            throw new CliException(
-                ExitCode.Conflict,
-                $"Topic {topic} cannot be trimmed by time.",
-                $"The newest record to delete in partition {first} has no timestamp, so its age is unknown.",
-                "Trim by offset, or let retention.ms delete the records by their append time."
-            );
     }
 }

@@ -71,6 +71,17 @@ public sealed class ManagementRoutesTests(SharedCluster cluster)
     }
 
     [Fact]
+    public async Task A_trim_by_time_keeps_records_without_a_timestamp()
+    {
+        await cluster.CreateAsync("m-untimed");
+        await cluster.ProduceAsync("m-untimed", 0, new RecordBatchBuilder().Append(-1, default, "new"u8).ToArray());
+
+        var reply = await Api.SettledAsync("topics/m-untimed/trim", """{"before":"time","value":1000}""");
+
+        reply.AssertProblem(409, "has no timestamp");
+    }
+
+    [Fact]
     public async Task Even_the_preview_rejects_a_trim_of_a_compacted_topic()
     {
         await cluster.CreateAsync("m-compact");
