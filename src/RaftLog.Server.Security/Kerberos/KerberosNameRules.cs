@@ -42,7 +42,9 @@ internal sealed partial class KerberosNameRules
         if (text == "DEFAULT")
             return null;
         if (RuleSyntax().Match(text) is not { Success: true, Groups: var parts })
-            throw new FormatException($"'{text}' is neither DEFAULT nor RULE:[N:format](filter)s/pattern/replacement/");
+            throw new FormatException(
+                $"'{text}' is neither DEFAULT nor RULE:[N:format](filter)s/pattern/replacement/; write each rule as its own list item, without Kafka's commas"
+            );
         var (components, format) = (int.Parse(parts["n"].Value, CultureInfo.InvariantCulture), parts["format"].Value);
         if (Parameter().Matches(format).Any(each => each.Length != 2 || each.Value[1] - '0' > components))
             throw new FormatException($"the format of '{text}' may use only $0 to ${components}");
