@@ -54,4 +54,18 @@ internal static partial class AuthenticationLog
         "Cannot reload the admin token: {Problem}. The previous token remains in use."
     )]
     internal static partial void TokenNotRenewed(ILogger logger, string problem);
+
+    [LoggerMessage(
+        5104,
+        LogLevel.Warning,
+        "No groups in the token of {User}, nor in any earlier token, so no Group ACL applies, not even a deny ACL. Compare oauth.groupsClaim ({Claim}) with the token's claims: {Claims}."
+    )]
+    internal static partial void GroupsMissing(ILogger logger, string user, string claim, string claims);
+
+    [LoggerMessage(
+        5105,
+        LogLevel.Warning,
+        "Claim {Claim} in the token of {User} counts as the single group '{Group}'. If it lists several groups, make the issuer send a JSON array; until then their ACLs do not apply, not even deny ACLs."
+    )]
+    internal static partial void GroupsNotSplit(ILogger logger, string claim, string user, string group);
 }

@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
 using System.Security.Claims;
-using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
-using RaftLog.Coordination.Metadata;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Observability;
 
@@ -36,8 +34,13 @@ internal sealed class OAuthTokenValidator : IDisposable
     private readonly JsonWebTokenHandler _handler = new() { MapInboundClaims = false };
     private readonly ListenerOAuthOptions _options;
     private readonly IssuerKeys _keys;
+    private readonly GroupsClaim? _groupsClaim;
 
-    private OAuthTokenValidator(ListenerOAuthOptions options, IssuerKeys keys) => (_options, _keys) = (options, keys);
+    private OAuthTokenValidator(ListenerOAuthOptions options, IssuerKeys keys, ILogger logger)
+    {
+        (_options, _keys) = (options, keys);
+        _groupsClaim = options.GroupsClaim is { } name ? new(name, logger) : null;
+    }
 
     internal bool HasKeys => _keys.Current.Count > 0;
 
@@ -86,7 +89,7 @@ internal sealed class OAuthTokenValidator : IDisposable
         if (first is not null)
             keys.Load(first);
         keys.StartRefreshing();
-        return new OAuthTokenValidator(options, keys);
+        return new OAuthTokenValidator(options, keys, logger);
     }
 
     public void Dispose() => _keys.Dispose();
@@ -119,67 +122,16 @@ internal sealed class OAuthTokenValidator : IDisposable
         var names = read.Claims.Where(claim => claim.Type == _options.NameClaim).ToList();
         if (names is not [{ ValueType: ClaimValueTypes.String, Value: { Length: > 0 } name }])
             return Reject($"its token has no name in the claim {_options.NameClaim}");
-        var groups = GroupsOf(read);
-        if (FindGroupsProblem(read, groups) is { } problem)
-            return Reject(problem);
+        var (groups, problem) = _groupsClaim?.Read(read, name) ?? ([], null);
         var left = read.ValidTo - DateTime.UtcNow;
-        return new(name, left > ShortestLifetime ? left : ShortestLifetime, "")
-        {
-            Groups =
-            [
-                .. groups
-                    .Select(static group => StandardAcl.GroupPrefix + group.GetString())
-                    .Distinct()
-                    .Order(StringComparer.Ordinal),
-            ],
-        };
+        return problem is not null
+            ? Reject(problem)
+            : new(name, left > ShortestLifetime ? left : ShortestLifetime, "") { Groups = groups };
     }
 
     private static TokenVerdict Reject(string problem) => new(null, TimeSpan.Zero, problem);
 
     private static TokenVerdict Postpone(string problem) => Reject(problem) with { IsPostponed = true };
-
-    /// <summary>Returns the claim's value or items.</summary>
-    private List<JsonElement> GroupsOf(JsonWebToken token) =>
-        _options.GroupsClaim is { } name
-            ? ItemsAt(JsonElement.Parse(Base64UrlEncoder.DecodeBytes(token.EncodedPayload)), name)
-            : [];
-
-    /// <summary>A name in the path may contain dots itself, as a URL or a client id does.</summary>
-    private static List<JsonElement> ItemsAt(JsonElement parent, string path)
-    {
-        if (parent.ValueKind != JsonValueKind.Object)
-            return [default]; // which is no name, so the token is rejected
-        if (parent.TryGetProperty(path, out var value))
-            return value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray()] : [value];
-        return
-        [
-            .. parent
-                .EnumerateObject()
-                .Where(each => path.StartsWith(each.Name + ".", StringComparison.Ordinal))
-                .SelectMany(each => ItemsAt(each.Value, path[(each.Name.Length + 1)..])),
-        ];
-    }
-
-    /// <summary>A token whose groups are unknown is rejected, because it would escape their deny ACLs.</summary>
-    private string? FindGroupsProblem(JsonWebToken token, List<JsonElement> groups)
-    {
-        if (_options.GroupsClaim is not { } name)
-            return null;
-        if (groups.Exists(static group => group.ValueKind != JsonValueKind.String))
-            return $"its token's claim {name} is neither a name nor a list of names";
-
-        // OpenID Connect Core §5.6.2. Microsoft Entra ID does this for a user with over 200 groups.
-        var isElsewhere =
-            (
-                token.TryGetPayloadValue<JsonElement>("_claim_names", out var distributed)
-                && distributed.ValueKind == JsonValueKind.Object
-                && distributed.TryGetProperty(name, out _)
-            ) || (name == "groups" && token.TryGetClaim("hasgroups", out _));
-        return isElsewhere
-            ? $"its token only refers to the claim {name}; make the issuer list just the groups of this application"
-            : null;
-    }
 
     /// <summary>True if the token claims to be the issuer's, and names a key that a rotation may have added.</summary>
     private bool MayHaveNewKey(TokenValidationResult result, string token) =>

@@ -77,6 +77,18 @@ public sealed class GroupAclTests : IAsyncDisposable
         Assert.False(errors.IsValid("admin.oauth.groupsClaim"));
     }
 
+    [Theory]
+    [InlineData("group", """["interns"]""", "Compare oauth.groupsClaim (group) with the token's claims: ")]
+    [InlineData("groups", "\"staff,interns\"", "counts as the single group 'staff,interns'")]
+    public async Task A_claim_that_hides_the_groups_causes_a_warning(string claim, string groups, string warning)
+    {
+        await StartAsync(claim);
+
+        await ProduceAsync("anna", groups);
+
+        Assert.Contains(_broker.Log.Lines, line => line.Contains(warning, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_re_authentication_with_other_groups_makes_the_client_reconnect()
     {
