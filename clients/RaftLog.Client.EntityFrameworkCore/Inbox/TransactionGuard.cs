@@ -20,7 +20,9 @@ internal sealed class TransactionGuard : DbConnectionInterceptor, IDbTransaction
         InterceptionResult result
     ) =>
         IsGuarded(eventData)
-            ? throw new InvalidOperationException("The inbox's transaction has lost its database connection.")
+            ? throw new InvalidOperationException(
+                "The inbox's transaction has lost its database connection. If the handler closes or disposes that connection, remove the call."
+            )
             : result;
 
     public override ValueTask<InterceptionResult> ConnectionOpeningAsync(
