@@ -15,6 +15,9 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
         ISaveChangesInterceptor,
         IDbConnectionInterceptor
 {
+    /// <summary>Each row is a parameter, and databases limit their number.</summary>
+    private const int RowsPerQuery = 1000;
+
     private readonly ConditionalWeakTable<DbContext, PendingRecords> _pending = [];
 
     internal OutboxWriter Writer => writer;
@@ -176,7 +179,9 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
         var pending = PendingOf(context);
         if (pending.RolledBackToSavepoint() is not [_, ..] saved)
             return;
-        var kept = await read(new OutboxTable(context).IdsAmong(saved)).ConfigureAwait(false);
+        HashSet<Guid> kept = [];
+        foreach (var rows in saved.Chunk(RowsPerQuery))
+            kept.UnionWith(await read(new OutboxTable(context).IdsAmong([.. rows])).ConfigureAwait(false));
         pending.RolledBack([.. saved.Where(row => !kept.Contains(OutboxTable.IdOf(row)))]);
     }
 
