@@ -9,9 +9,10 @@ internal sealed class EntityValues(EntityEntry entry)
 {
     private static readonly string[] VersionNames = ["Version", "Stamp", "Token", "ETag"];
 
-    /// <summary>Two attempts are closer than this, and two business dates are not.</summary>
-    private static readonly TimeSpan RestampMax = TimeSpan.FromHours(12);
+    /// <summary>The usual limit of a failing save's duration, by which its stamps precede the copy.</summary>
+    private static readonly TimeSpan SaveTimeMax = TimeSpan.FromMinutes(2);
 
+    private readonly long _copiedAt = TimeProvider.System.GetTimestamp();
     private readonly List<(IProperty Property, object? Value)> _values =
     [
         .. entry.Properties.Select(static each => Snapshot(each.Metadata, each.CurrentValue)),
@@ -25,7 +26,7 @@ internal sealed class EntityValues(EntityEntry entry)
 
     /// <summary>Compares the values with later ones, except for versions.</summary>
     /// <param name="later">The same entity.</param>
-    /// <param name="allowsStamps">True to accept a time that is a little later, as auditing code sets it.</param>
+    /// <param name="allowsStamps">True to accept a time that has advanced with the clock, as auditing code sets it.</param>
     /// <param name="isGenerated">Selects the properties that a save in between has set; null for none.</param>
     internal bool Differ(EntityEntry later, bool allowsStamps, Predicate<IProperty>? isGenerated = null)
     {
@@ -57,13 +58,16 @@ internal sealed class EntityValues(EntityEntry entry)
             || Array.Exists(VersionNames, name => property.Name.Contains(name, StringComparison.OrdinalIgnoreCase))
         );
 
-    private static bool IsRestamped(object? before, object? after) =>
-        (before, after) switch
+    private bool IsRestamped(object? before, object? after)
+    {
+        var advance = (before, after) switch
         {
-            (DateTime a, DateTime b) => b > a && b - a < RestampMax,
-            (DateTimeOffset a, DateTimeOffset b) => b > a && b - a < RestampMax,
-            _ => false,
+            (DateTime a, DateTime b) => b - a,
+            (DateTimeOffset a, DateTimeOffset b) => b - a,
+            _ => TimeSpan.Zero,
         };
+        return advance > TimeSpan.Zero && advance < TimeProvider.System.GetElapsedTime(_copiedAt) + SaveTimeMax;
+    }
 
     private static IEnumerable<(IProperty, object?)> ComplexValuesOf(ITypeBase type, object owner) =>
         from complex in type.GetComplexProperties()

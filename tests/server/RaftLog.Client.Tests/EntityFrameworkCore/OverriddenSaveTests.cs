@@ -39,8 +39,32 @@ public class OverriddenSaveTests
             static Task AuditAsync(Shop each) => each.AddRangeAsync(new Effect { Text = "audit" });
         });
 
+    [Fact]
+    public Task A_time_that_is_ahead_of_the_clock_is_no_stamp() =>
+        RunAsync(
+            async shop =>
+            {
+                var booking = shop.Update(
+                    new Effect
+                    {
+                        Id = 7,
+                        Text = "booked",
+                        At = DateTime.UnixEpoch,
+                    }
+                ).Entity;
+                await Faults.AddRecordAsync(shop, 1);
+                await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => shop.SaveChangesAsync(Ct));
+
+                booking.At += TimeSpan.FromMinutes(15);
+            },
+            "the change of a Effect is different now"
+        );
+
     /// <summary>Checks that the save after the work is rejected.</summary>
-    private static async Task RunAsync(Func<OverridingShop, Task> work)
+    private static async Task RunAsync(
+        Func<OverridingShop, Task> work,
+        string reason = "would be saved without a record"
+    )
     {
         await using var scene = await Scene.StartAsync();
         var host = await scene.StartInstanceAsync(isPooled: false);
@@ -50,7 +74,7 @@ public class OverriddenSaveTests
 
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
 
-        Assert.Contains("would be saved without a record", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(reason, failure.Message, StringComparison.Ordinal);
     }
 
     private sealed class OverridingShop(DbContextOptions<Shop> options) : Shop(options)

@@ -30,6 +30,8 @@ internal sealed class Effect
     public int Id { get; set; }
 
     public required string Text { get; set; }
+
+    public DateTime? At { get; set; }
 }
 
 /// <summary>A row with a concurrency token.</summary>
