@@ -12,14 +12,16 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 /// never reads them.
 /// </summary>
 /// <param name="context">The context.</param>
+/// <param name="generation">The generation of its change tracker.</param>
 /// <param name="overridesSave">True if the context may stamp times and add audit rows before a save is seen.</param>
-internal sealed class ChangeSet(DbContext context, bool overridesSave)
+internal sealed class ChangeSet(DbContext context, TrackerGeneration generation, bool overridesSave)
 {
     internal static readonly ImmutableHashSet<object> NoEntities = ImmutableHashSet.Create<object>(
         ReferenceEqualityComparer.Instance
     );
 
     private readonly DbContextId _contextId = context.ContextId;
+    private readonly object _generation = generation.Current;
     private readonly StrategyAttempt _attempt = StrategyAttempt.Current;
     private readonly DbTransaction? _shared = context.Database.CurrentTransaction?.GetDbTransaction();
     private readonly Guid? _transaction = context.Database.CurrentTransaction?.TransactionId;
@@ -44,18 +46,11 @@ internal sealed class ChangeSet(DbContext context, bool overridesSave)
 
     internal int EntityCount => _states.Count - Incidental.Count(_states.ContainsKey);
 
-    /// <summary>True if the context tracks some of the entities after the save.</summary>
-    internal bool LeavesEntities => _states.Values.Any(static state => state != EntityState.Deleted);
-
     internal void Add(PendingRecord record)
     {
         Records.Enqueue(record);
         _unsettled++;
     }
-
-    /// <summary>True if this save has inserted the entity, and the context tracks only what it has saved.</summary>
-    internal bool StartsOverWith(object entity) =>
-        _states.GetValueOrDefault(entity) == EntityState.Added && context.TrackedEntities().All(_states.ContainsKey);
 
     internal void OnSettled()
     {
@@ -90,7 +85,7 @@ internal sealed class ChangeSet(DbContext context, bool overridesSave)
     /// <summary>Call after a save that can be repeated, and before one that can roll back.</summary>
     internal void CopyValues()
     {
-        var changes = ChangesOf(context).ToList();
+        var changes = context.Changes().ToList();
         SetStates(StatesOf(changes));
         _values = changes
             .Where(static each => each.State != EntityState.Deleted)
@@ -120,7 +115,7 @@ internal sealed class ChangeSet(DbContext context, bool overridesSave)
     /// <summary>Returns an entity that the next save would not store as this one; null for an exact repeat.</summary>
     internal object? FindDifference()
     {
-        var states = StatesOf(ChangesOf(context));
+        var states = StatesOf(context.Changes());
         return _states.FirstOrDefault(each => !IsSame(each.Key, each.Value)).Key
             ?? states.Keys.FirstOrDefault(entity => !_states.ContainsKey(entity))
             ?? _values?.FirstOrDefault(each => Differs(each.Value, each.Value.Entry)).Key;
@@ -143,8 +138,13 @@ internal sealed class ChangeSet(DbContext context, bool overridesSave)
             .MaxBy(static each => each.Repeat);
     }
 
-    /// <summary>True if the context has stopped tracking all the entities that this save has stored.</summary>
-    internal bool IsCleared() => LeavesEntities && !context.TrackedEntities().Any(_states.ContainsKey);
+    /// <summary>True if the context was cleared since, or has detached all the entities that it has stored.</summary>
+    internal bool IsCleared() =>
+        _generation != generation.Current
+        || (
+            _states.Values.Any(static state => state != EntityState.Deleted)
+            && !context.TrackedEntities().Any(_states.ContainsKey)
+        );
 
     private void SetStates(Dictionary<object, EntityState> states)
     {
@@ -161,7 +161,8 @@ internal sealed class ChangeSet(DbContext context, bool overridesSave)
     /// </summary>
     private bool HasOtherWork(List<EntityEntry> shared, DbContext saving)
     {
-        var auditTypes = ChangesOf(saving)
+        var auditTypes = saving
+            .Changes()
             .Where(each => overridesSave && each.State == EntityState.Added && !each.Navigations.Any())
             .Select(static each => each.Entity.GetType())
             .ToHashSet();
@@ -214,12 +215,6 @@ internal sealed class ChangeSet(DbContext context, bool overridesSave)
         );
         return !owners.IsEmpty && !context.TrackedEntities().Any(owners.Contains);
     }
-
-    private static IEnumerable<EntityEntry> ChangesOf(DbContext context) =>
-        context
-            .ChangeTracker.Entries()
-            .Where(static each => each.State != EntityState.Unchanged && each.Metadata.Name != OutboxTable.Name)
-            .DistinctBy(static each => each.Entity, ReferenceEqualityComparer.Instance); // owners may share an instance
 
     private static Dictionary<object, EntityState> StatesOf(IEnumerable<EntityEntry> changes) =>
         changes.ToDictionary(static each => each.Entity, static each => each.State, ReferenceEqualityComparer.Instance);

@@ -45,7 +45,7 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
     {
         if ((eventData.Context?.Database, PendingOf(eventData)) is not ({ } database, { } pending))
             return result;
-        pending.EndSave(result);
+        pending.EndSave();
         if (database.CurrentTransaction is not null || !pending.AwaitsCommit)
             return result;
         pending.AwaitsCommit = false;

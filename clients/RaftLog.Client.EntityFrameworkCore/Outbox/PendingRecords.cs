@@ -16,8 +16,6 @@ internal sealed class PendingRecords(DbContext context)
     private const string AddedSince = "it was not saved, and another record was added since";
     private const string PartialSave =
         "A save with outbox records has failed, and no savepoint has undone it, so the transaction may hold a part of it. Repeat all the work in a new transaction.";
-    private const string PartialRepeat =
-        "The transaction repeats a record of one that has rolled back, but not all its changes, because the context regards them as saved. Call ChangeTracker.Clear(), and then repeat all the work.";
 
     private static readonly ConcurrentDictionary<Type, bool> OverridesSave = new();
 
@@ -57,8 +55,9 @@ internal sealed class PendingRecords(DbContext context)
 
     /// <summary>The last transaction whose commit has begun.</summary>
     private Guid? _committing;
-    private TransactionWork? _work;
-    private TransactionWork? _earlierWork;
+
+    /// <summary>The writes of the running save, if it is in a transaction.</summary>
+    private List<Write> _writes = [];
 
     internal RecordIds Ids { get; } = new();
 
@@ -80,6 +79,10 @@ internal sealed class PendingRecords(DbContext context)
 #pragma warning restore EF1001
 
     private EntityWatcher Watcher => field ??= new(this);
+
+    private TrackerGeneration Generation => field ??= new(context);
+
+    private RolledBackWork Work => field ??= new(context, Generation);
 
     /// <summary>The id of the explicit transaction, or the ambient one's information; null for none.</summary>
     private object? CurrentTransaction =>
@@ -146,7 +149,11 @@ internal sealed class PendingRecords(DbContext context)
             throw InDoubt(reason);
         _attempt?.Changes?.Incidental = Watcher.Incidental;
         if (CurrentTransaction is not null)
+        {
             _attempt?.Changes?.CopyValues();
+            _writes = Write.ListPending(context);
+        }
+
         if (_records.Exists(static each => !each.IsAttempted))
             throw InDoubt(AddedSince);
         var check = new RepeatCheck(context, _records.Concat(_saved));
@@ -160,9 +167,8 @@ internal sealed class PendingRecords(DbContext context)
             );
     }
 
-    /// <param name="written">The number of entities and records.</param>
     /// <exception cref="InvalidOperationException">The save repeats a record without its entities.</exception>
-    internal void EndSave(int written)
+    internal void EndSave()
     {
         (_hasCollected, _hasOpenSavepoint) = (false, false);
         RestoreBehavior();
@@ -179,16 +185,17 @@ internal sealed class PendingRecords(DbContext context)
 
         if (transaction is TransactionInformation && _records.ToList() is [_, ..] stored)
             AmbientTransaction?.TransactionCompleted += (_, _) => SettleCommitted(stored);
-        var isPartial = transaction is not null && AddWork(transaction, written - _records.Count);
+        var problem = transaction is null ? null : Work.AddSave(transaction, _writes, _records);
+        _writes = [];
         Prune();
 
         // A save that accepts no changes can be repeated.
         if (_records.Count > 0)
             _attempt?.Changes?.CopyValues();
-        if (!isPartial)
+        if (problem is null)
             return;
-        PreventCommit(PartialRepeat);
-        throw new InvalidOperationException(PartialRepeat);
+        PreventCommit(problem);
+        throw new InvalidOperationException(problem);
     }
 
     internal void FailBeforeWrite()
@@ -249,12 +256,15 @@ internal sealed class PendingRecords(DbContext context)
                 "The transaction would commit without a record that belongs to it. Call SaveChanges or DiscardRecords before Commit."
             );
         _dropped.CheckCommit(id);
+        if (Work.CheckCommit(id) is { } problem)
+            throw new InvalidOperationException(problem);
         _committing = id;
     }
 
     /// <summary>The records that remain may be saved later.</summary>
     internal void Committed(object transaction)
     {
+        Work.Committed(transaction);
         foreach (
             var record in _saved.Concat(_records).Where(each => each.IsStored && transaction.Equals(each.StoredIn))
         )
@@ -316,8 +326,8 @@ internal sealed class PendingRecords(DbContext context)
             if (
                 record.IsCollected
                 && CurrentTransaction is Guid open
-                && _work is { HasEntities: true }
-                && open.Equals(_work.Transaction)
+                && Work.Latest is { HasEntities: true } work
+                && open.Equals(work.Transaction)
             )
                 _dropped.Add(record.Row, open, isDiscarded: true);
             EntryOf(record).State = EntityState.Detached;
@@ -342,7 +352,7 @@ internal sealed class PendingRecords(DbContext context)
         _saved.Clear();
         _dropped.Clear();
         (_attempt, _hasCollected, _missed) = (null, false, []);
-        (_work, _earlierWork) = (null, null);
+        Work.Clear();
         return rows;
     }
 
@@ -390,12 +400,6 @@ internal sealed class PendingRecords(DbContext context)
             record.AddedIn.IsRetryOf(each.AddedIn) && OutboxTable.HaveSameKey(each.Row, record.Row)
         );
         earlier?.IsRepeated = true;
-
-        // Without entities, nothing has shown whether the context was cleared, and it regards nothing as saved.
-        if (earlier is not { IsRolledBack: true } || earlier.Saves.Exists(static each => each.LeavesEntities))
-            return;
-        EntryOf(earlier).State = EntityState.Detached;
-        Prune();
     }
 
     /// <summary>Adds the records of interceptors that no <see cref="SaveScopeInterceptor"/> encloses.</summary>
@@ -440,16 +444,6 @@ internal sealed class PendingRecords(DbContext context)
             (record.StoredIn, record.IsRolledBack) = (null, true);
             _records.Add(record);
         }
-    }
-
-    /// <summary>Returns true if the save has the transaction's first record, and is a partial repeat.</summary>
-    private bool AddWork(object transaction, int entities)
-    {
-        if (!transaction.Equals(_work?.Transaction))
-            (_earlierWork, _work) = (_work is { HasRecords: true } ? _work : _earlierWork, new(context, transaction));
-        var hadRecords = _work.HasRecords;
-        _work.Add(entities, _records);
-        return !hadRecords && _earlierWork is not null && _work.IsPartialRepeatOf(_earlierWork);
     }
 
     private void PreventCommit(string reason)
@@ -515,7 +509,7 @@ internal sealed class PendingRecords(DbContext context)
             return null;
         if (_records.Exists(static each => !each.IsAttempted))
             return AddedSince;
-        if (changes.HasFailed && _work is { HasEntities: true } && HasLost(_work))
+        if (changes.HasFailed && Work.Latest is { HasEntities: true } latest && HasLost(latest))
             return "it was not saved, and its transaction has rolled back the work of an earlier save";
         return FindDifference(changes);
 
@@ -523,7 +517,7 @@ internal sealed class PendingRecords(DbContext context)
             work.Transaction.Equals(_attempt.Transaction) && HasRolledBack(work.Transaction);
     }
 
-    private Attempt NewSave() => new(CurrentTransaction, new ChangeSet(context, _overridesSave));
+    private Attempt NewSave() => new(CurrentTransaction, new ChangeSet(context, Generation, _overridesSave));
 
     /// <param name="Transaction">The transaction in which it ran; null for none.</param>
     /// <param name="Changes">The application's changes; null for a transaction without a save so far.</param>

@@ -1,8 +1,17 @@
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
-/// <summary>Reads a change tracker cheaply.</summary>
+/// <summary>Reads a change tracker, without the outbox's rows.</summary>
 internal static class Tracking
 {
+    /// <summary>Detects and lists the application's changes.</summary>
+    internal static IEnumerable<EntityEntry> Changes(this DbContext context) =>
+        context
+            .ChangeTracker.Entries()
+            .Where(static each => each.State != EntityState.Unchanged && each.Metadata.Name != OutboxTable.Name)
+            .DistinctBy(static each => each.Entity, ReferenceEqualityComparer.Instance); // owners may share an instance
+
     /// <summary>Lists the application's entities, without detecting changes.</summary>
     internal static IEnumerable<object> TrackedEntities(this DbContext context)
     {

@@ -1,52 +1,68 @@
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Metadata;
+
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
-/// <summary>
-/// The entities and records that one transaction has saved. After a rollback, a context still regards those entities
-/// as saved, so a repeat may store only the records.
-/// </summary>
-/// <param name="context">The context.</param>
+/// <summary>The insertion or deletion of an entity, or the update of one of its properties.</summary>
+internal readonly record struct Write(IEntityType Type, EntityState State, IPropertyBase? Property = null)
+{
+    /// <summary>Returns the writes of the next save.</summary>
+    internal static List<Write> ListPending(DbContext context) => [.. context.Changes().SelectMany(Of)];
+
+    private static IEnumerable<Write> Of(EntityEntry entry) =>
+        entry.State != EntityState.Modified
+            ? [new(entry.Metadata, entry.State)]
+            : from member in entry.Members
+            where member is not NavigationEntry && member.IsModified
+            select new Write(entry.Metadata, entry.State, member.Metadata);
+}
+
+/// <summary>The writes and the first record that one transaction has saved.</summary>
 /// <param name="transaction">The id of an explicit transaction, or an ambient one's information.</param>
-internal sealed class TransactionWork(DbContext context, object transaction)
+internal sealed class TransactionWork(object transaction)
 {
     private readonly StrategyAttempt _attempt = StrategyAttempt.Current;
+    private readonly Dictionary<Write, int> _writes = [];
 
-    /// <summary>The first record, with the number of entities up to the end of its save.</summary>
-    private (PendingRecord Record, int Entities)? _first;
-    private int _entities;
-
-    /// <summary>Shows whether the change tracker was cleared; null if it had no entity.</summary>
-    private object? _trackedEntity;
+    /// <summary>The writes up to the end of the first record's save.</summary>
+    private Dictionary<Write, int>? _earlyWrites;
 
     internal object Transaction => transaction;
 
-    internal bool HasEntities => _entities > 0;
+    internal bool HasEntities => _writes.Count > 0;
 
-    internal bool HasRecords => _first is not null;
+    internal PendingRecord? FirstRecord { get; private set; }
 
-    internal void Add(int entities, List<PendingRecord> records)
+    /// <summary>The tracker's generation after the last save, and one of its entities if it had any.</summary>
+    internal (object Generation, object? Entity) Tracked { get; set; }
+
+    internal void Add(List<Write> writes, List<PendingRecord> records)
     {
-        _entities += entities;
-        if (_first is null && records is [var record, ..])
-            (_first, _trackedEntity) = ((record, _entities), context.TrackedEntities().FirstOrDefault());
+        writes.ForEach(write => _writes[write] = _writes.GetValueOrDefault(write) + 1);
+        if (FirstRecord is null && records is [var record, ..])
+            (FirstRecord, _earlyWrites) = (record, new(_writes));
     }
 
-    /// <summary>True if this transaction repeats the first record of a rolled-back one, with fewer entities.</summary>
-    internal bool IsPartialRepeatOf(TransactionWork earlier)
+    /// <summary>True if this transaction does again what an earlier one has failed to commit.</summary>
+    internal bool Repeats(TransactionWork earlier)
     {
-        if (
-            (_first, earlier._first) is not (var (record, entities), var (undone, needed))
-            || undone.Loss is not (RecordLoss.Dropped or RecordLoss.Discarded)
-            || entities >= needed
-        )
-            return false;
+        var isRetry = _attempt.IsRetryOf(earlier._attempt);
+        if (earlier.FirstRecord is not { } undone)
+            return isRetry;
 
         // A repeated record may have a new time or id.
-        var likeness = _attempt.IsRetryOf(earlier._attempt) ? Likeness.Topic : Likeness.Content;
-        return OutboxTable.Describe(record.Row, likeness) == OutboxTable.Describe(undone.Row, likeness)
-            && (
-                earlier._trackedEntity is { } sample
-                    ? context.TrackedEntities().Any(each => each == sample) && !record.Saves[^1].StartsOverWith(sample)
-                    : entities == 0
-            );
+        var likeness = isRetry ? Likeness.Topic : Likeness.Content;
+        return FirstRecord is { } record
+            && undone.Loss is RecordLoss.Dropped or RecordLoss.Discarded
+            && OutboxTable.Describe(record.Row, likeness) == OutboxTable.Describe(undone.Row, likeness);
     }
+
+    /// <summary>Returns a write of an earlier transaction that this one lacks, or null.</summary>
+    /// <param name="earlier">The transaction that this one repeats.</param>
+    /// <param name="isComplete">False if the writes that followed the first record may still come.</param>
+    internal Write? FindOmitted(TransactionWork earlier, bool isComplete) =>
+        (isComplete ? earlier._writes : earlier._earlyWrites ?? earlier._writes)
+            .Where(each => _writes.GetValueOrDefault(each.Key) < each.Value)
+            .Select(static each => (Write?)each.Key)
+            .FirstOrDefault();
 }

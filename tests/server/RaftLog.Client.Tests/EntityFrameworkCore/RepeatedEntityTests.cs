@@ -126,7 +126,7 @@ public class RepeatedEntityTests
             if (_attempts == 1)
                 throw new TimeoutException();
 
-            Assert.Contains("but not all its changes", failure?.Message, StringComparison.Ordinal);
+            Assert.Contains("because the context regards that as saved", failure?.Message, StringComparison.Ordinal);
         });
 
     [Fact]
@@ -221,8 +221,62 @@ public class RepeatedEntityTests
 
             var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
 
-            Assert.Contains("but not all its changes", failure.Message, StringComparison.Ordinal);
+            Assert.Contains("because the context regards that as saved", failure.Message, StringComparison.Ordinal);
             await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync(Ct));
+        });
+
+    /// <param name="steps">Update, add the record, and save. The first attempt fails at the exclamation mark.</param>
+    [Theory]
+    [InlineData("urs!")]
+    [InlineData("us!rs")]
+    [InlineData("rsus!")]
+    public Task A_new_time_does_not_hide_that_a_retry_omits_a_column(string steps) => RunAsync([], async (shop, _) =>
+        {
+            if (++_attempts == 1)
+            {
+                shop.Add(new Effect { Text = "placed" });
+                await shop.SaveChangesAsync(Ct);
+                await WorkAsync();
+            }
+
+            var failure = await Assert.ThrowsAsync<InvalidOperationException>(WorkAsync);
+
+            Assert.Contains("its change of Text in Effect", failure.Message, StringComparison.Ordinal);
+
+            async Task WorkAsync()
+            {
+                await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+                var order = await shop.Effects.SingleAsync(Ct);
+                foreach (var step in steps)
+                {
+                    if (step == 'u')
+                        (order.Text, order.At) = ("paid", DateTime.UnixEpoch.AddSeconds(_attempts));
+                    else if (step == 'r')
+                        await Faults.AddRecordAsync(shop, _attempts);
+                    else if (step == 's')
+                        await shop.SaveChangesAsync(Ct);
+                    else if (_attempts == 1)
+                        throw new TimeoutException();
+                }
+
+                await transaction.CommitAsync(Ct);
+            }
+        });
+
+    [Fact]
+    public Task Clear_drops_the_record_of_a_deletion_that_was_rolled_back() => RunAsync([], async (shop, _) =>
+        {
+            var account = shop.Add(new Account { Id = 1 }).Entity;
+            await shop.SaveChangesAsync(Ct);
+            shop.Remove(account);
+            await Faults.AddRecordAsync(shop, 1);
+            await using (await shop.Database.BeginTransactionAsync(Ct))
+                await shop.SaveChangesAsync(Ct);
+
+            shop.ChangeTracker.Clear();
+            shop.Add(new Effect { Text = "failed" });
+
+            Assert.Equal(1, await shop.SaveChangesAsync(Ct));
         });
 
     [Fact]

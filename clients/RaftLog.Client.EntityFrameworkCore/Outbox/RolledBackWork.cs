@@ -1,0 +1,78 @@
+using System.Transactions;
+
+namespace RaftLog.Client.EntityFrameworkCore.Outbox;
+
+/// <summary>
+/// After a rollback, a context still regards the transaction's changes as saved, so a repeat may leave them out.
+/// Invariant: unless the context was cleared, a repeat commits records only with all the writes that were rolled back.
+/// </summary>
+internal sealed class RolledBackWork(DbContext context, TrackerGeneration generation)
+{
+    /// <summary>More than the retries of EF Core's execution strategies.</summary>
+    private const int EarlierMax = 8;
+
+    /// <summary>The latest transactions that are not known to have committed, oldest first.</summary>
+    private readonly List<TransactionWork> _earlier = [];
+
+    /// <summary>Those of them that the latest transaction repeats in the same, uncleared context.</summary>
+    private List<TransactionWork> _repeated = [];
+
+    /// <summary>The latest transaction with a save, until it commits.</summary>
+    internal TransactionWork? Latest { get; private set; }
+
+    /// <summary>Notes a successful save in a transaction.</summary>
+    /// <returns>The reason that the transaction must not commit, or null.</returns>
+    internal string? AddSave(object transaction, List<Write> writes, List<PendingRecord> records)
+    {
+        if (Latest is not { } work || !transaction.Equals(work.Transaction))
+            work = Begin(transaction);
+        var hadRecords = work.FirstRecord is not null;
+        work.Add(writes, records);
+        work.Tracked = (generation.Current, context.TrackedEntities().FirstOrDefault());
+        if (hadRecords || work.FirstRecord is null)
+            return null;
+        _repeated = _earlier.FindAll(each => work.Repeats(each) && IsRemembered(each));
+        return FindProblem(work, isComplete: false);
+    }
+
+    /// <summary>Returns the reason that a transaction must not commit, or null.</summary>
+    internal string? CheckCommit(object transaction) =>
+        Latest is { } work && transaction.Equals(work.Transaction) ? FindProblem(work, isComplete: true) : null;
+
+    internal void Committed(object transaction)
+    {
+        if (Latest is not { } work || !transaction.Equals(work.Transaction))
+            return;
+        _earlier.RemoveAll(work.Repeats);
+        (Latest, _repeated) = (null, []);
+    }
+
+    internal void Clear()
+    {
+        _earlier.Clear();
+        (Latest, _repeated) = (null, []);
+    }
+
+    private TransactionWork Begin(object transaction)
+    {
+        if (Latest?.Transaction is TransactionInformation { Status: TransactionStatus.Committed } ambient)
+            Committed(ambient);
+        if (Latest is { HasEntities: true })
+            _earlier.Add(Latest);
+        if (_earlier.Count > EarlierMax)
+            _earlier.RemoveAt(0);
+        _repeated = [];
+        return Latest = new(transaction);
+    }
+
+    /// <summary>Some applications detach each entity instead of calling <c>Clear()</c>.</summary>
+    private bool IsRemembered(TransactionWork work) =>
+        work.Tracked.Generation == generation.Current
+        && (work.Tracked.Entity is not { } entity || context.TrackedEntities().Any(each => each == entity));
+
+    private string? FindProblem(TransactionWork work, bool isComplete) =>
+        _repeated.Select(each => work.FindOmitted(each, isComplete)).FirstOrDefault(static each => each is not null)
+            is var (type, _, property)
+            ? $"The transaction repeats one that has rolled back, but not its change of {property?.Name ?? "the rows"} in {type.DisplayName()}, because the context regards that as saved. Call ChangeTracker.Clear(), and then repeat all the work."
+            : null;
+}
