@@ -89,18 +89,26 @@ internal sealed class TopicCreate : Verb
             var what = topic.Partitions is { } count
                 ? $"topic {name} with {DisplayFormat.Count(count, "partition")}"
                 : $"topic {name}";
-            return new PlannedChange(
-                $"create {what}",
-                $"Created {what}.",
-                new Row { { "name", name }, { "existed", false } },
-                () =>
-                    ClusterQueries.WaitAsync(
-                        run,
-                        admin,
-                        $"The creation of topic {name} was not confirmed, and may still complete.",
-                        ct => admin.CreateTopicAsync(topic, mayExist, ct)
-                    )
-            );
+            var (row, outcome) = (new Row { { "name", name }, { "existed", false } }, (string?)null);
+            return new PlannedChange($"create {what}", $"Created {what}.", row, async () =>
+            {
+                await ClusterQueries.WaitAsync(
+                    run,
+                    admin,
+                    $"The creation of topic {name} was not confirmed, and may still complete.",
+                    ct => admin.CreateTopicAsync(topic, mayExist, ct)
+                );
+                if (
+                    await BestEffortQuery.RunAsync(run, "the new topic", ct => admin.DescribeTopicAsync(name, ct))
+                    is not { } made
+                )
+                    return;
+                var (partitions, replicas) = (made.Partitions.Count, made.Partitions[0].Replicas.Count);
+                row.Add("partitions", partitions);
+                row.Add("replicas", replicas);
+                outcome =
+                    $"Created topic {name} with {DisplayFormat.Count(partitions, "partition")} and {DisplayFormat.Count(replicas, "replica")}.";
+            }) { OtherOutcome = () => outcome };
         }
     }
 }
