@@ -29,6 +29,9 @@ public static class BrokerConfigs
     /// <summary><c>default.replication.factor</c></summary>
     public const string DefaultReplicationFactor = "default.replication.factor";
 
+    /// <summary>The default of <see cref="DefaultReplicationFactor"/> in a cluster formed with this many brokers.</summary>
+    public const short ReplicatedDefaultFactor = 3;
+
     /// <summary><c>delete.topic.enable</c></summary>
     public const string DeleteTopicEnable = "delete.topic.enable";
 
@@ -325,7 +328,13 @@ public static class BrokerConfigs
             Boolean(AutoCreateTopicsEnable, true, "Whether a metadata request for an unknown topic creates the topic."),
             Boolean(DeleteTopicEnable, true, "Whether topics can be deleted."),
             Int(NumPartitions, 1, "The default number of partitions for a new topic.", 1),
-            Int(DefaultReplicationFactor, 1, "The default replication factor for a new topic.", 1, short.MaxValue),
+            Int(
+                DefaultReplicationFactor,
+                1,
+                "The default replication factor for a new topic. If it is not set, a cluster that was formed with three or more seeds uses 3.",
+                1,
+                short.MaxValue
+            ),
             Boolean(
                 "auto.leader.rebalance.enable",
                 true,

@@ -165,6 +165,9 @@ public static class ClusterFeatures
     /// <summary>The first format level at which a share group can have its own expiry (ADR 0034).</summary>
     public const int ShareExpiryLevel = 11;
 
+    /// <summary>The first format level at which a new cluster gives its topics three replicas by default.</summary>
+    public const int ReplicatedDefaultLevel = 11;
+
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =
     [

@@ -95,7 +95,7 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
                 return new(Scale(found.Value, synonym.Multiplier), found.Source);
         }
 
-        return new(DefaultOf(definition), ConfigSource.Default);
+        return new(DefaultOf(image, definition), ConfigSource.Default);
     }
 
     /// <summary>
@@ -130,7 +130,7 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
             image,
             definition.Synonyms.Select(static synonym => synonym.BrokerName).Prepend(definition.Name)
         );
-        if (DefaultOf(definition) is { } value)
+        if (DefaultOf(image, definition) is { } value)
             candidates.Add(new(definition.Name, value, ConfigSource.Default));
         return candidates.ToImmutable();
     }
@@ -148,6 +148,9 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
     /// <summary>Returns the effective value of a broker config, or null if there is no such config.</summary>
     public string? BrokerValue(MetadataImage image, string name) =>
         BrokerConfigs.Registry.TryFind(name, out var definition) ? BrokerConfig(image, definition).Value : null;
+
+    /// <summary>True if a broker config has its built-in default.</summary>
+    internal bool IsDefault(MetadataImage image, string brokerName) => Set(image, brokerName) is null;
 
     /// <summary>Returns the candidates for a group config's value. The first is effective.</summary>
     internal ImmutableArray<ConfigCandidate> GroupCandidates(
@@ -170,8 +173,10 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
     private static ImmutableArray<ConfigSynonym> InheritedBy(TopicImage? topic, ConfigDefinition definition) =>
         topic is { IsInternal: true } && definition.Name == TopicConfigs.RaftLogDurability ? [] : definition.Synonyms;
 
-    private string? DefaultOf(ConfigDefinition definition) =>
-        BrokerDefaults.GetValueOrDefault(definition.Name) ?? definition.Default;
+    private string? DefaultOf(MetadataImage image, ConfigDefinition definition) =>
+        image.ReplicatesByDefault && definition.Name == BrokerConfigs.DefaultReplicationFactor
+            ? BrokerConfigs.ReplicatedDefaultFactor.ToString(CultureInfo.InvariantCulture)
+            : BrokerDefaults.GetValueOrDefault(definition.Name) ?? definition.Default;
 
     private static string Scale(string value, long multiplier)
     {

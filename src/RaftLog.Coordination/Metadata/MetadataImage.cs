@@ -38,6 +38,9 @@ public sealed record MetadataImage
     /// </summary>
     public int FormatLevel { get; internal init; }
 
+    /// <summary>True if the cluster was formed so that topics get three replicas by default.</summary>
+    public bool ReplicatesByDefault { get; internal init; }
+
     /// <summary>The finalized feature levels by name; each level is at least 1.</summary>
     public ImmutableSortedDictionary<string, short> Features { get; internal init; } =
         ImmutableSortedDictionary.Create<string, short>(StringComparer.Ordinal);

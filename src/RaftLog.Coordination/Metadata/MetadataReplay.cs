@@ -68,7 +68,11 @@ internal static class MetadataReplay
     private static MetadataImage SetFormatLevel(MetadataImage image, FormatLevelRecord record)
     {
         Invariant.Check(record.Level > image.FormatLevel);
-        return image with { FormatLevel = record.Level };
+        return image with
+        {
+            FormatLevel = record.Level,
+            ReplicatesByDefault = image.ReplicatesByDefault || record.ReplicatesByDefault,
+        };
     }
 
     private static MetadataImage SetFeatureLevel(MetadataImage image, FeatureLevelRecord record)

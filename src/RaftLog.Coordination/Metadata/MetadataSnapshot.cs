@@ -19,7 +19,7 @@ internal static class MetadataSnapshot
     {
         var records = new List<MetadataRecord>();
         if (image.FormatLevel > 0)
-            records.Add(new FormatLevelRecord(image.FormatLevel));
+            records.Add(new FormatLevelRecord(image.FormatLevel) { ReplicatesByDefault = image.ReplicatesByDefault });
         foreach (var (name, level) in image.Features)
             records.Add(new FeatureLevelRecord(name, level, image.FeaturesEpoch));
         // Preserve the epoch even if every feature has been disabled.

@@ -45,7 +45,12 @@ public static class ClusterDecisions
             return new([], MetadataResult.Done);
         ImmutableArray<MetadataRecord> records =
         [
-            new FormatLevelRecord(formatLevelMax),
+            new FormatLevelRecord(formatLevelMax)
+            {
+                ReplicatesByDefault =
+                    formatLevelMax >= ClusterFeatures.ReplicatedDefaultLevel
+                    && voters.Count >= BrokerConfigs.ReplicatedDefaultFactor,
+            },
             new FeatureLevelRecord(
                 ClusterFeatures.MetadataVersion,
                 ClusterFeatures.MetadataVersionLevel,

@@ -67,16 +67,16 @@ public sealed class MirroredTopics(
         return new(source.Name)
         {
             RejectedConfigs = rejected,
-            MissingReplicas = source.ReplicationFactor - topic.ReplicationFactor,
+            MissingReplicas = source.ReplicationFactor - results[0].ReplicationFactor,
         };
     }
 
     /// <summary>Keeps the source's factor as far as the brokers allow, but not below this cluster's default.</summary>
     private short FactorFor(SourceTopic source) =>
-        Math.Max(
-            lookup.BrokerSettings(_image).DefaultReplicationFactor,
-            (short)Math.Min(source.ReplicationFactor, _image.Brokers.Count)
-        );
+        (short)Math.Min(source.ReplicationFactor, _image.Brokers.Count) is var kept
+        && kept >= lookup.BrokerSettings(_image).DefaultReplicationFactor
+            ? kept
+            : (short)-1;
 
     private FollowedTopic Update(TopicImage topic, SourceTopic source)
     {

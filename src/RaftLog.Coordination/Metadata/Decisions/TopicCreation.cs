@@ -121,10 +121,8 @@ internal sealed class TopicCreation(
             return Failed(topic, ErrorCode.InvalidConfig, configError);
         if (_image.CheckConfigLevels(topic.Configs.Select(static each => each.Key)) is { } levelError)
             return Failed(topic, ErrorCode.InvalidConfig, levelError);
-        if (Place(topic, out var partitions) is { } placementError)
+        if (PlaceWithinCapacity(topic, out var partitions) is { } placementError)
             return placementError;
-        if (capacity?.TryAdd(partitions) is { } tooMany)
-            return Failed(topic, ErrorCode.PolicyViolation, tooMany);
         return mutationCheck?.Invoke(topic.Name, partitions.Length) is var (error, text)
             ? Failed(topic, error, text)
             : Created(topic, partitions);
@@ -144,6 +142,36 @@ internal sealed class TopicCreation(
         return TopicConfigRules.Check(configs.ToImmutable(), TopicNames.IsInternal(topic.Name))
             ?? TieringConfigRules.Check(_image, lookup, MetadataImage.NoConfigs, configs.ToImmutable());
     }
+
+    /// <summary>A replication factor that no operator has chosen is lowered as far as the creation needs.</summary>
+    private CreateTopicResult? PlaceWithinCapacity(
+        NewTopic topic,
+        out ImmutableArray<ImmutableArray<ReplicaIdentity>> partitions
+    )
+    {
+        var isChosen =
+            topic is not { ReplicationFactor: -1, Assignments.IsEmpty: true }
+            || !lookup.IsDefault(_image, BrokerConfigs.DefaultReplicationFactor);
+        if (isChosen)
+            return TryPlace(topic, out partitions);
+
+        // A new partition needs a majority of running replicas.
+        var running = _image.Brokers.Values.Count(static broker => !broker.IsFenced);
+        var factor = running > _defaults.DefaultReplicationFactor / 2 ? _defaults.DefaultReplicationFactor : (short)1;
+        while (true)
+        {
+            var failure = TryPlace(topic with { ReplicationFactor = factor }, out partitions);
+            if (failure is null || --factor == 0)
+                return failure;
+        }
+    }
+
+    private CreateTopicResult? TryPlace(
+        NewTopic topic,
+        out ImmutableArray<ImmutableArray<ReplicaIdentity>> partitions
+    ) =>
+        Place(topic, out partitions)
+        ?? (capacity?.TryAdd(partitions) is { } tooMany ? Failed(topic, ErrorCode.PolicyViolation, tooMany) : null);
 
     private CreateTopicResult? Place(NewTopic topic, out ImmutableArray<ImmutableArray<ReplicaIdentity>> partitions)
     {

@@ -7,6 +7,9 @@ namespace RaftLog.Coordination.Metadata.Records;
 /// <param name="Level">At least 1.</param>
 public sealed record FormatLevelRecord(int Level) : MetadataRecord
 {
+    /// <summary>Sets <see cref="MetadataImage.ReplicatesByDefault"/>, in a cluster's first record.</summary>
+    public bool ReplicatesByDefault { get; init; }
+
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.FormatLevel;
 }

@@ -2,13 +2,16 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata.Wire;
 
-// The body layout of each metadata record, in Kafka's compact encoding; the codecs are generated. Add a field only with
-// a new record version, never as a tagged field: an old broker must stop at an unknown field, not skip it.
+// The body layout of each metadata record, in Kafka's compact encoding; the codecs are generated. Gate a new field on a
+// format level. Use a tagged field only where an old broker may skip it; a new record version makes that broker stop.
 
 [WireRecord("0", Flexible = "0+", RecordType = 1)]
 internal sealed partial class FormatLevelLayout
 {
     public partial int Level { get; set; }
+
+    [Field("0+", Tag = 0)]
+    public partial bool ReplicatesByDefault { get; set; }
 }
 
 [WireRecord("0", Flexible = "0+", RecordType = 2)]

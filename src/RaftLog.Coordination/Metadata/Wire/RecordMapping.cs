@@ -19,7 +19,11 @@ internal static class RecordMapping
     public static IWireMessage ToLayout(MetadataRecord record) =>
         record switch
         {
-            FormatLevelRecord r => new FormatLevelLayout { Level = r.Level },
+            FormatLevelRecord r => new FormatLevelLayout
+            {
+                Level = r.Level,
+                ReplicatesByDefault = r.ReplicatesByDefault,
+            },
             FeatureLevelRecord r => new FeatureLevelLayout
             {
                 Name = r.Name,
@@ -216,7 +220,7 @@ internal static class RecordMapping
     private static FormatLevelRecord FromLayout(FormatLevelLayout layout)
     {
         Require(layout.Level >= 1, "format level");
-        return new(layout.Level);
+        return new(layout.Level) { ReplicatesByDefault = layout.ReplicatesByDefault };
     }
 
     private static FeatureLevelRecord FromLayout(FeatureLevelLayout layout)
