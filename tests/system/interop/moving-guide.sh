@@ -26,7 +26,7 @@ kafka_security=(
 )
 
 # with_addresses: replaces the page's example addresses.
-with_addresses() { sed "s/kafka-1:9092/$1/; s/raftlog-1:9092/$new/; s/raftlog-1:9644/127.0.0.1:${admin_ports[1]}/"; }
+with_addresses() { sed "s/kafka-1:9092/$1/; s/raftlog-1:9092/$new/"; }
 
 # follow HEADING: runs the shell blocks of the page's section that apply to the source, and stops at the first failure.
 follow() {

@@ -161,7 +161,7 @@ public sealed class ApiTableTests
 
     private static string Render(ApiTable table)
     {
-        var text = new StringBuilder("\n| Key | API | Versions | Needs | Behind it waits |\n|---|---|---|---|---|\n");
+        var text = new StringBuilder("\n| Key | API | Versions | Needs | Blocks |\n|---|---|---|---|---|\n");
         foreach (var api in table.All)
         {
             var checks =
