@@ -98,6 +98,7 @@ part_interop() {
 
 part_packages() {
   tools=pwsh run "raftlog as a process" bash $programs/command.sh "$cli"
+  tools=actionlint run "the release workflow" bash $programs/workflow.sh
   # These build with other settings, which replaces assemblies that a second suite would be using.
   local job=release alone=true
   run "archive, Debian package, image and tool" bash $programs/packages.sh "$broker" "$cli"
