@@ -12,6 +12,17 @@ internal static class KafkaProtections
     private const string Quota = "set a quota with raftlog quota set";
     private const string Acls = "restrict clients with ACLs (security.authorizer)";
 
+    /// <summary>Kafka lets a listener's SASL configs differ by mechanism.</summary>
+    private static readonly string[] MechanismPrefixes =
+    [
+        "",
+        "plain.",
+        "scram.sha.256.",
+        "scram.sha.512.",
+        "oauthbearer.",
+        "gssapi.",
+    ];
+
     private static readonly Protection[] All =
     [
         new("ssl.cipher.suites", "cipher suites come from the system's OpenSSL configuration", HasTls),
@@ -29,6 +40,15 @@ internal static class KafkaProtections
         ),
         new("sasl.kerberos.service.name", "set listeners.N.sasl.kerberos.serviceName", static (o, v) =>
             KerberosOf(o).Any(each => each.ServiceName != v.Value)
+        ),
+        new("sasl.oauthbearer.sub.claim.name", "set listeners.N.sasl.oauth.nameClaim", static (o, v) =>
+            OAuthOf(o).Any(each => each.NameClaim != v.Value)
+        ),
+        new("sasl.oauthbearer.expected.issuer", "set listeners.N.sasl.oauth.issuer", static (o, v) =>
+            OAuthOf(o).Any(each => each.Issuer != v.Value)
+        ),
+        new("sasl.oauthbearer.expected.audience", "set listeners.N.sasl.oauth.audiences", static (o, v) =>
+            OAuthOf(o).Any(each => each.Audiences.Append(each.Audience).OfType<string>().Except(v.Items()).Any())
         ),
         new("connections.max.reauth.ms", "set listeners.N.sasl.sessionLifetime", static (o, v) =>
             !Is(v, "0") && o.Listeners.Exists(HasEndlessSessions)
@@ -50,14 +70,20 @@ internal static class KafkaProtections
 
     internal static void AddErrors(KafkaEnvironment environment, BrokerOptions options, ConfigErrors errors)
     {
+        // Configs for the controller listener are validated together with cluster.listener.
+        List<string> prefixes =
+        [
+            "",
+            .. from listener in options.Listeners
+            from mechanism in MechanismPrefixes
+            select $"{ListenerPrefix}{KafkaEnvironment.Normalize(listener.Name)}.{mechanism}",
+        ];
         foreach (var (config, variable) in environment.UnusedByConfig)
         {
-            // Configs for the controller listener are validated together with cluster.listener.
-            var own = options
-                .Listeners.Select(static listener => $"{ListenerPrefix}{KafkaEnvironment.Normalize(listener.Name)}.")
-                .Append("");
             if (
-                Array.Find(All, protection => own.Any(prefix => KafkaNameOf(config) == prefix + protection.Config))
+                Array.Find(All, protection =>
+                    prefixes.Exists(prefix => KafkaNameOf(config) == prefix + protection.Config)
+                )
                 is not { } found
             )
                 continue;
@@ -106,6 +132,11 @@ internal static class KafkaProtections
         options
             .Listeners.Select(static listener => listener.Sasl.Kerberos)
             .Where(static each => each.Keytab is not null);
+
+    private static IEnumerable<ListenerOAuthOptions> OAuthOf(BrokerOptions options) =>
+        from listener in options.Listeners
+        where listener.Sasl.Mechanisms.Contains(ListenerSaslMechanism.OAuthBearer)
+        select listener.Sasl.OAuth;
 
     private static bool HasEndlessSessions(ListenerOptions listener) =>
         listener.Security.UsesSasl() && listener.Sasl.SessionLifetime is null;

@@ -281,12 +281,18 @@ public class KafkaVariablesTests
     [InlineData("KAFKA_SASL_KERBEROS_PRINCIPAL_TO_LOCAL_RULES=DEFAULT", false)]
     [InlineData("KAFKA_SASL_KERBEROS_SERVICE_NAME=broker", true)]
     [InlineData("KAFKA_SASL_KERBEROS_SERVICE_NAME=kafka", false)]
-    public void A_Kerberos_variable_that_the_listener_contradicts_prevents_startup(string variable, bool isError) =>
+    [InlineData("KAFKA_LISTENER_NAME_A_GSSAPI_CONNECTIONS_MAX_REAUTH_MS=3000", true)]
+    [InlineData("KAFKA_SASL_OAUTHBEARER_SUB_CLAIM_NAME=azp", true)]
+    [InlineData("KAFKA_SASL_OAUTHBEARER_SUB_CLAIM_NAME=sub", false)]
+    [InlineData("KAFKA_LISTENER_NAME_A_OAUTHBEARER_SASL_OAUTHBEARER_EXPECTED_ISSUER=https://b.test", true)]
+    [InlineData("KAFKA_SASL_OAUTHBEARER_EXPECTED_AUDIENCE=other", true)]
+    [InlineData("KAFKA_SASL_OAUTHBEARER_EXPECTED_AUDIENCE=other,kafka", false)]
+    public void A_SASL_variable_that_the_listener_contradicts_prevents_startup(string variable, bool isError) =>
         Assert.Equal(
             isError,
             Parse(
                     $"{On} {variable}",
-                    "listeners: [{ name: a, security: saslPlaintext, sasl: { mechanisms: [GSSAPI], kerberos: { keytab: k } } }]"
+                    "listeners: [{ name: a, security: saslPlaintext, sasl: { mechanisms: [GSSAPI, OAUTHBEARER], kerberos: { keytab: k }, oauth: { issuer: 'https://a.test', audience: kafka } } }]"
                 )
                 .Lines()
                 .Any(static line => line.Contains("that this broker cannot apply", StringComparison.Ordinal))
