@@ -1,3 +1,4 @@
+using RaftLog.Admin.Models;
 using RaftLog.Admin.Planning;
 
 namespace RaftLog.Cli.Topics;
@@ -41,17 +42,8 @@ internal sealed class TopicTrim : Verb
         var found = await before.ResolveOffsetsAsync(admin, topic, run.Get(_partitions), run.Token);
         var cuts = found.Select(cut => logs.GetValueOrDefault(cut.Key).TrimBefore(cut.Key, cut.Value)).ToList();
         var offsets = cuts.ToDictionary(static cut => cut.Partition, static cut => cut.NewStartOffset.Value);
-        if (
-            before.IsTime
-            && await TrimByTime.FindProblemAsync(cuts, ranges => ReadLastTimestampsAsync(run, topic, ranges))
-                is { } problem
-        )
-            throw new CliException(
-                ExitCode.Conflict,
-                $"Topic {topic} cannot be trimmed by time.",
-                problem,
-                TrimByTime.Remedy
-            );
+        if (before.IsTime)
+            await RequireTimestampsAsync(run, topic, cuts);
         var rows = cuts.Select(static cut => new Row
         {
             { "partition", cut.Partition },
@@ -81,6 +73,31 @@ internal sealed class TopicTrim : Verb
             && cuts.Exists(static cut => cut is { Deleted: > 0, Kept: > 0 })
         )
             run.Terminal.WriteInfo("Disk space is freed only for segments whose records are all deleted.");
+    }
+
+    private static async Task RequireTimestampsAsync(Invocation run, string topic, List<TrimmedPartition> cuts)
+    {
+        var admin = await run.ConnectAdminAsync();
+        var problem = await TrimByTime.FindProblemAsync(
+            cuts,
+            ranges => ReadLastTimestampsAsync(run, topic, ranges),
+            async timeMs =>
+                await Partitions.FindOffsetsAsync(
+                    admin,
+                    topic,
+                    [.. cuts.Select(static cut => cut.Partition)],
+                    Position.AtTime(DateTimeOffset.FromUnixTimeMilliseconds(timeMs)),
+                    Isolation.ReadUncommitted,
+                    run.Token
+                )
+        );
+        if (problem is not null)
+            throw new CliException(
+                ExitCode.Conflict,
+                $"Topic {topic} cannot be trimmed by time.",
+                problem,
+                TrimByTime.Remedy
+            );
     }
 
     private static async Task<Dictionary<int, long>?> ReadLastTimestampsAsync(

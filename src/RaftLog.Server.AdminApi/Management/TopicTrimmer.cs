@@ -24,12 +24,8 @@ internal static class TopicTrimmer
         TopicChanges.RequireId(topic, trim.TopicId);
         RequireTrimmable(request, topic);
         var effects = await PlanAsync(request, trim, topic, SelectPartitions(trim, topic));
-        if (
-            trim.Before is TrimTarget.Time
-            && await TrimByTime.FindProblemAsync(effects, ranges => ReadLastTimestampsAsync(request, topic, ranges))
-                is { } problem
-        )
-            throw ApiException.Conflict(ErrorCode.PolicyViolation, $"{problem} {TrimByTime.Remedy}");
+        if (trim.Before is TrimTarget.Time)
+            await RequireTimestampsAsync(request, topic, effects);
         if (trim.DryRun)
             return new TrimEffect(IsApplied: false, effects);
 
@@ -126,6 +122,18 @@ internal static class TopicTrimmer
         });
     }
 
+    private static async Task RequireTimestampsAsync(ApiRequest request, TopicImage topic, List<TrimmedPartition> cuts)
+    {
+        var problem = await TrimByTime.FindProblemAsync(
+            cuts,
+            ranges => ReadLastTimestampsAsync(request, topic, ranges),
+            async timeMs =>
+                await Leaders.RequireOffsetsAsync(request, topic, cuts.ConvertAll(static cut => cut.Partition), timeMs)
+        );
+        if (problem is not null)
+            throw ApiException.Conflict(ErrorCode.PolicyViolation, $"{problem} {TrimByTime.Remedy}");
+    }
+
     private static async Task<Dictionary<int, long>?> ReadLastTimestampsAsync(
         ApiRequest request,
         TopicImage topic,
@@ -145,7 +153,7 @@ internal static class TopicTrimmer
         }
         catch (ApiException)
         {
-            // A trim needs no Read ACL, and must work on corrupt records.
+            return null;
         }
 
         return last;
