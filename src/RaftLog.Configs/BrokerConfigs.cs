@@ -29,7 +29,7 @@ public static class BrokerConfigs
     /// <summary><c>default.replication.factor</c></summary>
     public const string DefaultReplicationFactor = "default.replication.factor";
 
-    /// <summary>The default of <see cref="DefaultReplicationFactor"/> in a cluster formed with this many brokers.</summary>
+    /// <summary>The default replication factor of a cluster that was formed with this many seeds.</summary>
     public const short ReplicatedDefaultFactor = 3;
 
     /// <summary><c>delete.topic.enable</c></summary>

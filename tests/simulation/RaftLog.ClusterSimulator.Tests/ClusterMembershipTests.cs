@@ -505,7 +505,7 @@ public sealed class ClusterMembershipTests
         {
             var cluster = await ScenarioCluster.FormedAsync(3);
             await cluster.StartAsync(7);
-            await cluster[7].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
+            await cluster.Operator.CreateTopicAsync("orders", partitions: 1, replicas: 1);
             await EventuallyAsync(() =>
                 cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders"))
             );

@@ -17,7 +17,7 @@ public sealed class RollbackTests
         {
             var cluster = await ScenarioCluster.FormedAsync(3);
             await cluster.StartAsync(Joined);
-            await cluster[1].Member.Metadata.AutoCreateAsync([Orders.Topic], TestContext.Current.CancellationToken);
+            await cluster.Operator.CreateTopicAsync(Orders.Topic, partitions: 1, replicas: 1);
             await EventuallyAsync(() =>
                 cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey(Orders.Topic))
             );
