@@ -173,11 +173,11 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
             return false;
         }
 
-        await _table.ChangeIdsAsync(_temporaryIds, marks, ct).ConfigureAwait(false);
-        await RequireMarkAsync(marks[0], ct).ConfigureAwait(false);
+        await RequireMarkAsync(_temporaryIds is [var temporary, ..] ? temporary : marks[0], ct).ConfigureAwait(false);
 
         // The application's code also runs in and after the save.
         await db.SaveChangesAsync(ct).ConfigureAwait(false);
+        await _table.ChangeIdsAsync(_temporaryIds, marks, ct).ConfigureAwait(false);
         await RequireMarkAsync(marks[0], ct).ConfigureAwait(false);
         return true;
     }

@@ -8,7 +8,7 @@ namespace RaftLog.Client.EntityFrameworkCore.Inbox;
 /// Keeps a handler's statements in the inbox's transaction: the handler cannot commit it, or open a second connection.
 /// EF Core replaces a broken connection and forgets its transaction. Thread-safe.
 /// </summary>
-internal sealed class TransactionGuard : DbConnectionInterceptor, IDbTransactionInterceptor
+internal sealed class TransactionGuard : DbConnectionInterceptor, IDbTransactionInterceptor, ISaveChangesInterceptor
 {
     private readonly ConditionalWeakTable<DbContext, Attempt> _guarded = [];
 
@@ -66,9 +66,30 @@ internal sealed class TransactionGuard : DbConnectionInterceptor, IDbTransaction
         return Task.CompletedTask;
     }
 
+    public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
+    {
+        ResumeAsync(eventData, isAsync: false, CancellationToken.None).GetAwaiter().GetResult();
+        return result;
+    }
+
+    public async ValueTask<InterceptionResult<int>> SavingChangesAsync(
+        DbContextEventData eventData,
+        InterceptionResult<int> result,
+        CancellationToken cancellationToken = default
+    )
+    {
+        await ResumeAsync(eventData, isAsync: true, cancellationToken).ConfigureAwait(false);
+        return result;
+    }
+
     internal Attempt Begin(DbContext context) => _guarded.GetValue(context, static _ => new());
 
     internal void End(DbContext context) => _guarded.Remove(context);
+
+    private Task ResumeAsync(DbContextEventData eventData, bool isAsync, CancellationToken ct) =>
+        eventData.Context is { } context && IsGuarded(eventData)
+            ? ImplicitCommit.ResumeAsync(context, isAsync, ct)
+            : Task.CompletedTask;
 
     private bool IsGuarded(DbContextEventData eventData) =>
         eventData.Context is { } context && _guarded.TryGetValue(context, out _);

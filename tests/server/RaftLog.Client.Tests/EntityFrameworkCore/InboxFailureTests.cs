@@ -97,6 +97,28 @@ public class InboxFailureTests
     }
 
     [Fact]
+    public async Task The_work_after_an_implicit_commit_stays_atomic()
+    {
+        Assert.SkipUnless(Scene.IsMySql, "Only MySQL commits implicitly.");
+        await using var scene = await Scene.StartAsync();
+        await SendAsync(scene, "first");
+        var attempts = 0;
+
+        await StartAsync(scene, async shop =>
+        {
+            await shop.Database.ExecuteSqlRawAsync("TRUNCATE TABLE Accounts", Ct);
+            if (Interlocked.Increment(ref attempts) > 1)
+                return;
+            shop.Add(new Effect { Text = "of the failed attempt" });
+            await shop.SaveChangesAsync(Ct);
+            shop.Update(new Account { Id = 1 });
+        });
+
+        await SendAsync(scene, "last");
+        Assert.Equal(["first", "last"], await scene.EffectsUntilAsync("last"));
+    }
+
+    [Fact]
     public async Task Two_clusters_with_the_same_names_keep_their_progress_apart()
     {
         await using var scene = await Scene.StartAsync();
