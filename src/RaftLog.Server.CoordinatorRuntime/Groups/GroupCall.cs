@@ -13,6 +13,9 @@ internal abstract class GroupCall : ShardCall
     /// <summary>True if the response depends on the members of a consumer group.</summary>
     internal virtual bool NamesMember => false;
 
+    /// <summary>True if a consumer starts at the offsets in the response. A later move would fence it.</summary>
+    internal virtual bool GivesPositions => false;
+
     /// <summary>Passes the request to the state machine. Runs in the shard's drain loop.</summary>
     internal abstract GroupDecision Decide(GroupMachine machine, in DecisionTime now);
 

@@ -108,7 +108,7 @@ internal sealed class HostedGroups(
 
     internal void Serve(GroupCall call, in DecisionTime now)
     {
-        if (call.NamesMember || !MustPostponeMoves)
+        if (call.NamesMember || call.GivesPositions || !MustPostponeMoves)
             MoveOffsets(now, call.NamesMember);
         if (call.Offsets is null || !Fenced.TryHold(call, call.Offsets))
             Apply(call.Decide(_machine, now), now);

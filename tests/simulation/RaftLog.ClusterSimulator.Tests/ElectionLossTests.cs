@@ -168,7 +168,7 @@ public sealed class ElectionLossTests : RecoveryScenario
         });
 
     [Fact]
-    public Task Offsets_can_be_fetched_while_their_move_waits_for_in_sync_replicas() =>
+    public Task While_a_move_waits_for_in_sync_replicas_offsets_are_listed_but_no_consumer_starts() =>
         SimulateAsync(async () =>
         {
             var offsets = new TopicPartition(TopicNames.ConsumerOffsets, 0);
@@ -181,7 +181,12 @@ public sealed class ElectionLossTests : RecoveryScenario
             await ElectAsync(Output);
             await ElectAsync(offsets);
 
-            Assert.Equal(end, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+            Assert.Equal(end, await Cluster.Operator.ListOffsetAsync("g", Output));
+            var start = Cluster.Operator.FetchOffsetAsync("g", Output);
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(3));
+            Assert.False(start.IsCompleted);
+            await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
+            Assert.Equal(end, (await start).CommittedOffset);
         });
 
     [Fact]

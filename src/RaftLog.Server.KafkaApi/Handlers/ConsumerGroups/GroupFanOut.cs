@@ -34,8 +34,9 @@ internal sealed class GroupFanOut<TRow>(
         string groupId,
         Func<GroupMachine, GroupCaller, GroupDecision> decide,
         Func<ErrorCode, TRow> errorRow,
-        Func<TRow, TRow>? finish = null
-    ) => _calls.Add(new Call(this, index, groupId, null, decide, errorRow, finish));
+        Func<TRow, TRow>? finish = null,
+        bool givesPositions = false
+    ) => _calls.Add(new Call(this, index, groupId, null, decide, errorRow, finish, givesPositions));
 
     internal void AddCall(
         int index,
@@ -90,9 +91,12 @@ internal sealed class GroupFanOut<TRow>(
         CoordinatorShard? shard,
         Func<GroupMachine, GroupCaller, GroupDecision> decide,
         Func<ErrorCode, TRow> errorRow,
-        Func<TRow, TRow>? finish
+        Func<TRow, TRow>? finish,
+        bool givesPositions = false
     ) : GroupCall
     {
+        internal override bool GivesPositions => givesPositions;
+
         internal string? GroupId => groupId;
 
         internal CoordinatorShard? Shard => shard;

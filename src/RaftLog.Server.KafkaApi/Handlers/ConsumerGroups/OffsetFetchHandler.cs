@@ -180,7 +180,8 @@ internal sealed class OffsetFetchHandler(
                 return machine.DecideOffsetFetch(caller, accepted, requireStable);
             },
             error => Failed(group, error),
-            row => Finish(context, image, group, rejected, row)
+            row => Finish(context, image, group, rejected, row),
+            givesPositions: group.Topics is not null
         );
     }
 
