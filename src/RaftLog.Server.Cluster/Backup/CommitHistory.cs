@@ -58,12 +58,15 @@ internal sealed class CommitHistory
     internal void AddRewinds(byte[] batch) => Observe(batch, appendTimeMs: long.MinValue);
 
     /// <summary>Lists the offsets that exist. <c>Safe</c> is null if no commit is, and may be <c>Last</c>.</summary>
-    internal IEnumerable<(OffsetRecord Record, CommittedOffset Last, CommittedOffset? Safe)> ListOffsets()
+    /// <param name="followsSeeks">True to let a later seek backwards, or a deletion, replace the safe commit.</param>
+    internal IEnumerable<(OffsetRecord Record, CommittedOffset Last, CommittedOffset? Safe)> ListOffsets(
+        bool followsSeeks = false
+    )
     {
         foreach (var commits in _offsets.Values)
         {
             if (commits.Last?.Record is { Committed: { } last } record)
-                yield return (record, last, commits.Safe?.Record.Committed);
+                yield return (record, last, (followsSeeks ? commits.LowestSinceSafe : commits.Safe)?.Record.Committed);
         }
     }
 
@@ -112,7 +115,8 @@ internal sealed class CommitHistory
             if (!_offsets.TryGetValue(key, out var commits))
                 commits = _offsets[key] = new Commits();
             HasTransactions |= header.IsTransactional;
-            var commit = commits.Last = new Commit(_order++, record);
+            var commit = new Commit(_order++, record);
+            commits.Add(commit);
             if (header.IsTransactional && _safeMs != long.MaxValue)
                 AwaitMarker(header.ProducerId, commits, commit);
             else if (appendTimeMs <= _safeMs || !_mayHaveOutput(record.GroupId))
@@ -126,13 +130,32 @@ internal sealed class CommitHistory
             _openByProducer[producerId].Add((commits, commit));
     }
 
-    private sealed record Commit(long Order, OffsetRecord Record);
+    private sealed record Commit(long Order, OffsetRecord Record)
+    {
+        internal long Position => Record.Committed?.Position ?? long.MinValue;
+    }
 
     private sealed class Commits
     {
-        internal Commit? Last { get; set; }
+        /// <summary>The commits that may be lower than their predecessors. Compaction has removed the first one's.</summary>
+        private readonly List<Commit> _seeks = [];
+
+        internal Commit? Last { get; private set; }
 
         internal Commit? Safe { get; private set; }
+
+        /// <summary>A group that went back after its safe commit was to write that output again.</summary>
+        internal Commit? LowestSinceSafe =>
+            Safe is { } safe
+                ? _seeks.Where(each => each.Order > safe.Order).Prepend(safe).MinBy(static each => each.Position)
+                : null;
+
+        internal void Add(Commit commit)
+        {
+            if (!(commit.Position >= Last?.Position))
+                _seeks.Add(commit);
+            Last = commit;
+        }
 
         internal void Confirm(Commit commit) => Safe = Safe?.Order > commit.Order ? Safe : commit;
     }

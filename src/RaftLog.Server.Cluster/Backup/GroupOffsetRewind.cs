@@ -26,7 +26,7 @@ internal static class GroupOffsetRewind
         IReadOnlyDictionary<(string Topic, int Partition), (Guid TopicId, Branch Branch)> branches
     )
     {
-        foreach (var (record, last, safe) in history.ListOffsets())
+        foreach (var (record, last, safe) in history.ListOffsets(followsSeeks: true))
         {
             if (!branches.TryGetValue((record.Topic, record.Partition), out var restored))
                 continue;

@@ -322,6 +322,49 @@ public class ClusterRestoreTests
     }
 
     [Fact]
+    public async Task A_group_that_was_sent_back_after_the_last_uploads_repeats_its_work_from_there()
+    {
+        var (store, lost) = await LoseAsync(static async scene =>
+        {
+            await scene.DoAsync("group seek billing --to end --yes");
+            await BackupTests.BackUpAsync(scene);
+            await scene.DoAsync("produce orders", "not uploaded\n");
+            await scene.DoAsync("group seek billing --to start --yes");
+            await scene.DoAsync("group seek billing --to end --yes");
+            await UploadAsync(scene, "__consumer_offsets");
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        await live.PlainAdministrator().DoAsync("cluster restore");
+
+        Assert.Equal([0, 0, 0], (await live.Client.Admin.ListGroupOffsetsAsync(lost.Billing, Ct)).Values);
+    }
+
+    [Fact]
+    public async Task An_idle_queue_is_not_rewound_because_its_leader_has_changed()
+    {
+        var (store, _) = await LoseAsync(static async scene =>
+        {
+            await scene.CreateAsync(scene.Payments);
+            await scene.DoAsync("queue create mailers orders");
+            await scene.Live.Cluster[1].StopAsync();
+            await scene.Live.Cluster[1].StartAgainAsync(Ct);
+            await TakeAsync(scene.Live, scene, static job => job.AcceptAsync());
+            await BackupTests.BackUpAsync(scene);
+            await scene.Live.Cluster[1].StopAsync();
+            await scene.Live.Cluster[1].StartAgainAsync(Ct);
+            await scene.DoAsync("produce payments", "not uploaded\n");
+            await scene.DoAsync("consume orders --until end");
+            await UploadAsync(scene, scene.Orders);
+        });
+        await using var live = await LiveCluster.StartAsync(1, store: store);
+
+        var outcome = await live.PlainAdministrator().DoAsync("cluster restore --dry-run");
+
+        Assert.DoesNotContain("rewinds", outcome.Out + outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_rewound_offset_loses_its_metadata()
     {
         var (store, lost) = await LoseAsync(static async scene =>
