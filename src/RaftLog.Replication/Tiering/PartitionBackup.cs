@@ -98,11 +98,15 @@ public sealed record PartitionBackup
     /// </summary>
     public bool Continues(PartitionBackup earlier) =>
         earlier.Term == Term
+        || HasRecordsOf(earlier.Term, earlier.Manifest.HighWatermark)
+        // A catalog lacks the terms after its last record.
         || (
-            Manifest.Catalog.Epochs.EndOf(earlier.Term, EndOffset) is var (term, end)
-            && term == earlier.Term
-            && end >= earlier.Manifest.HighWatermark
+            earlier.Manifest.HighWatermark <= earlier.EndOffset
+            && HasRecordsOf(earlier.Manifest.Catalog.Epochs.LastTerm, earlier.Manifest.HighWatermark)
         );
+
+    private bool HasRecordsOf(Term term, Offset until) =>
+        Manifest.Catalog.Epochs.EndOf(term, EndOffset) is var (found, end) && found == term && end >= until;
 
     /// <summary>Drops what release 0.3.0 would ignore, so that both releases restore the same log.</summary>
     public PartitionBackup AtLevel8() =>
