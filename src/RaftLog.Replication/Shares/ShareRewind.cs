@@ -10,6 +10,10 @@ public static class ShareRewind
     public static IEnumerable<string> GroupsOf(PartitionBackup backup) =>
         ReadShares(backup.Manifest.Sections)?.Updates.Select(static update => update.GroupId) ?? [];
 
+    /// <summary>True if a share group has not finished the manifest's first record.</summary>
+    public static bool HasUnfinishedStart(PartitionBackup backup) =>
+        ReadShares(backup.Manifest.Sections)?.Updates.Any(update => update.StartOffset <= backup.StartOffset) == true;
+
     /// <summary>
     /// Gives a group the state of an earlier manifest. If that lacks the group, all records are delivered again.
     /// </summary>

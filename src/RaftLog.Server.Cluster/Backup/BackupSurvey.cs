@@ -110,7 +110,7 @@ internal sealed record BackupSurvey(
             yield break;
         if (
             settings.Get(TopicConfigs.ShareRetentionPolicy) == TopicConfigs.ShareRetentionWait
-            && ShareRewind.GroupsOf(backup).Any()
+            && ShareRewind.HasUnfinishedStart(backup)
         )
             yield break;
         if (
