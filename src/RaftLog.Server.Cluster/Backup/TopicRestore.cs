@@ -154,6 +154,8 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         var mayLackRecords = order.BeforeMs is null ? !isLive : !points[0].IsUploaded;
         if (mayLackRecords && points.Min(static each => each.CompleteMs) is > 0 and var completeMs)
             yield return $"Records that were written after {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(completeMs))} may not have been uploaded.";
+        if (order is { Replaces: true, BeforeMs: not null })
+            yield return "If you undo a trim or an expiry, a group that ran since may have skipped the restored records, and stays past them. Check with 'raftlog group lag', and rewind it with 'raftlog group seek'.";
         var groups = ShareGroupsOf(points.Select(static each => each.Backup));
         if (groups.Count > 0 && (!isLive || order.BeforeMs is not null))
             yield return $"These share groups continue from their state in the backup: {string.Join(", ", groups)}. If one was deleted meanwhile, delete it again, because its state may hold back retention.";
