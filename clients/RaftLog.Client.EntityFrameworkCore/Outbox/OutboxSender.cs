@@ -69,11 +69,8 @@ internal sealed class OutboxSender(
         // The records do not belong to the trace that hides the relay's queries.
         Activity.Current = null;
         var topics = batch.GroupBy(static each => each.Topic, static (_, records) => records.ToList()).ToList();
-        foreach (var records in topics)
-        {
-            if (await CheckTopicAsync(records, ct).ConfigureAwait(false) is { } rejection)
-                return new([], rejection);
-        }
+        if (await CheckTopicsAsync(topics, ct).ConfigureAwait(false) is { } missing)
+            return new([], missing);
 
         try
         {
@@ -152,34 +149,50 @@ internal sealed class OutboxSender(
     }
 
     /// <summary>Rejects the records for which a producer would wait until its timeout.</summary>
-    private async Task<Rejection?> CheckTopicAsync(List<OutboxRecord> records, CancellationToken ct)
+    private async Task<Rejection?> CheckTopicsAsync(List<List<OutboxRecord>> topics, CancellationToken ct)
     {
-        var (metadata, name) = (client.Core.Metadata, records[0].Topic);
-        if (Fits())
-            return null;
+        var unknown = topics
+            .FindAll(records => FindMisfit(records) is not null)
+            .ConvertAll(static each => each[0].Topic);
+        var reasons = await Task.WhenAll(unknown.ConvertAll(name => LookUpAsync(name, ct))).ConfigureAwait(false);
+        foreach (var (name, reason) in unknown.Zip(reasons))
+        {
+            if (client.Core.Metadata.TryGetTopic(name, out var view) && view.MissingSince is null)
+                _missing.Remove(name);
+            else if (reason is not null)
+                _missing[name] = reason;
+        }
+
+        return topics.Select(FindMisfit).FirstOrDefault(static each => each is not null);
+    }
+
+    /// <summary>Refreshes a topic's metadata, and returns the reason if that fails.</summary>
+    private async Task<string?> LookUpAsync(string name, CancellationToken ct)
+    {
+        var metadata = client.Core.Metadata;
         try
         {
             if (_missing.ContainsKey(name))
                 await metadata.RequestAsync([name], mayCreate: true, ct).ConfigureAwait(false);
             else
                 await metadata.GetCurrentTopicAsync(name, mayCreate: true, ct, CreationTimeout).ConfigureAwait(false);
+            return null;
         }
         catch (RaftLogException e) when (IsTopicError(e.ErrorCode) || !(e.IsRetriable || Failure.IsDenial(e)))
         {
-            _missing[name] = ReasonOf(e);
+            return ReasonOf(e);
         }
+    }
 
-        if (!metadata.TryGetTopic(name, out var view) || view.MissingSince is not null)
+    /// <summary>Compares one topic's records with the cached metadata.</summary>
+    private Rejection? FindMisfit(List<OutboxRecord> records)
+    {
+        var name = records[0].Topic;
+        if (!client.Core.Metadata.TryGetTopic(name, out var view) || view.MissingSince is not null)
             return new(records, IsTopicWide: true, _missing.GetValueOrDefault(name, "The topic does not exist."));
-        _missing.Remove(name);
         return records.Find(each => each.Partition >= view.Partitions.Length) is { } record
             ? new([record], IsTopicWide: false, $"The topic has no partition {record.Partition}.")
             : null;
-
-        bool Fits() =>
-            metadata.TryGetTopic(name, out var known)
-            && known.MissingSince is null
-            && !records.Exists(each => each.Partition >= known.Partitions.Length);
     }
 
     private async Task<SendResult> TransactAsync(List<OutboxRecord> batch, CancellationToken ct)
