@@ -22,6 +22,8 @@ internal sealed class InboxTable(DbContext context)
     /// <summary>At 5,000 locks, SQL Server locks the whole table.</summary>
     private const int RowsPerDeletion = 2000;
 
+    private const int UpdatesPerCommand = 500;
+
     /// <summary>A progress row stores its offset above this time, which no release's cleanup reaches.</summary>
     private const long ProgressBase = 1L << 62;
 
@@ -78,10 +80,15 @@ internal sealed class InboxTable(DbContext context)
     /// <summary>Gives marks other ids. The transaction keeps its locks on the old ids.</summary>
     internal async Task ChangeIdsAsync(List<Guid> ids, List<Guid> newIds, CancellationToken ct)
     {
-        foreach (var (id, newId) in ids.Zip(newIds))
-            await Rows.Where(row => Property<Guid>(row, Id) == id)
-                .ExecuteUpdateAsync(set => set.SetProperty(static row => Property<Guid>(row, Id), newId), ct)
-                .ConfigureAwait(false);
+        // A statement for several rows could scan the table, and wait for the marks of other attempts.
+        foreach (var chunk in ids.Zip(newIds).Chunk(UpdatesPerCommand))
+        {
+            var sql = new TableSql(context, Name);
+            var updates = chunk.Select(each =>
+                $"UPDATE {sql.Table} SET {sql.Column(Id)} = {sql.Parameter(Id, each.Second)} WHERE {sql.Column(Id)} = {sql.Parameter(Id, each.First)}"
+            );
+            await sql.ExecuteAsync(string.Join("; ", updates), ct).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Returns those of the rows that exist, with the offset if it is a progress row.</summary>
