@@ -62,7 +62,12 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
             context.HasConflict = Failure.HasCause(e, static cause =>
                 cause is DbUpdateConcurrencyException || (cause is DbException error && Providers.IsConflict(error))
             );
-            if (Failure.HasCause(e, cause => cause is DbException error && db.IsTransient(error)))
+
+            // A cancelled statement looks like a timeout of the database.
+            if (
+                !ct.IsCancellationRequested
+                && Failure.HasCause(e, cause => cause is DbException error && db.IsTransient(error))
+            )
                 Failure.Mark(e, KindOfOutage);
 
             // Outer middleware may call again with the same context.
@@ -111,6 +116,7 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
             }
             catch (Exception e)
                 when (!attempt.IsRolledBack
+                    && !ct.IsCancellationRequested
                     && db.Database.GetDbConnection().State is ConnectionState.Closed or ConnectionState.Broken
                     && !Failure.HasCause(e, Providers.IsUnwritableValue)
                 )

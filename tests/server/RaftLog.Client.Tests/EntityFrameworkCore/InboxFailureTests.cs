@@ -295,7 +295,7 @@ public class InboxFailureTests
     }
 
     /// <summary>Puts the replica's rows in place of the inbox's, and removes the effect that it lacks.</summary>
-    /// <summary>No transaction spans a failover, so a server must lock the table.</summary>
+    /// <remarks>No transaction spans a failover, so a server must lock the table.</remarks>
     private static Task FailOverAsync(Scene scene)
     {
         var (begin, end) =
