@@ -3,6 +3,7 @@ using System.Data.Common;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
+using System.Transactions;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 
@@ -14,28 +15,26 @@ namespace RaftLog.Client.EntityFrameworkCore;
 /// </summary>
 internal sealed partial class DeadlockGuard : DbCommandInterceptor, ISaveChangesInterceptor
 {
-    private readonly ConditionalWeakTable<IDbContextTransaction, DbException?> _deadlocks = [];
+    private readonly ConditionalWeakTable<object, DbException?> _deadlocks = [];
 
     /// <summary>The transactions whose last query may fail among its rows, which no interceptor sees.</summary>
-    private readonly ConditionalWeakTable<IDbContextTransaction, object?> _lockingReads = [];
+    private readonly ConditionalWeakTable<object, object?> _lockingReads = [];
 
     internal static DeadlockGuard Instance { get; } = new();
 
     public override DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
     {
-        if (eventData.Context is not { Database.CurrentTransaction: { } transaction } context || !context.IsMySql())
+        if (eventData.Context is not { } context || TransactionOf(context) is not { } transaction)
             return result;
-        if (_lockingReads.Remove(transaction) && HasJustRolledBack(transaction.GetDbTransaction()))
+        var own = context.Database.CurrentTransaction?.GetDbTransaction();
+        if (_lockingReads.Remove(transaction) && HasJustRolledBack(context.Database.GetDbConnection(), own))
             _deadlocks.TryAdd(transaction, null);
         if (_deadlocks.TryGetValue(transaction, out var deadlock))
             throw new InvalidOperationException(
                 "A deadlock has rolled the transaction back. Dispose it, and repeat its work in a new one.",
                 deadlock
             );
-        if (
-            transaction.GetDbTransaction().IsolationLevel == IsolationLevel.Serializable
-            || LockingRead().IsMatch(result.CommandText)
-        )
+        if (own?.IsolationLevel == System.Data.IsolationLevel.Serializable || LockingRead().IsMatch(result.CommandText))
             _lockingReads.TryAdd(transaction, null);
         return result;
     }
@@ -65,9 +64,15 @@ internal sealed partial class DeadlockGuard : DbCommandInterceptor, ISaveChanges
     [GeneratedRegex(@"FOR\s+(UPDATE|SHARE)|SHARE\s+MODE", RegexOptions.IgnoreCase)]
     private static partial Regex LockingRead();
 
-    private static bool HasJustRolledBack(DbTransaction transaction)
+    /// <summary>Returns a MySQL context's explicit or ambient transaction; null for none.</summary>
+    private static object? TransactionOf(DbContext context) =>
+        !context.IsMySql() ? null
+        : context.Database.CurrentTransaction is { } own ? own
+        : context.Database.GetEnlistedTransaction() ?? Transaction.Current;
+
+    private static bool HasJustRolledBack(DbConnection connection, DbTransaction? transaction)
     {
-        if (transaction.Connection is not { State: ConnectionState.Open } connection)
+        if (connection.State != ConnectionState.Open || transaction is { Connection: null })
             return false;
         using var command = connection.CreateCommand();
         (command.CommandText, command.Transaction) = ("SHOW ERRORS", transaction);
@@ -78,8 +83,8 @@ internal sealed partial class DeadlockGuard : DbCommandInterceptor, ISaveChanges
     private void Note(DbContext? context, Exception failure)
     {
         if (
-            context?.Database.CurrentTransaction is { } transaction
-            && context.IsMySql()
+            context is not null
+            && TransactionOf(context) is { } transaction
             && failure.GetBaseException() is DbException error
             && Providers.IsConflict(error)
         )

@@ -325,15 +325,20 @@ public class FailedWorkTests
         });
     }
 
-    [Fact]
-    public Task Nothing_commits_by_itself_after_a_deadlock()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Nothing_commits_by_itself_after_a_deadlock(bool isAmbient)
     {
         Assert.SkipUnless(Scene.IsMySql, "only MySQL continues after a deadlock; needs RAFTLOG_MARIADB");
         return RunAsync([], async shop =>
         {
-            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            using var scope = isAmbient
+                ? new System.Transactions.TransactionScope(System.Transactions.TransactionScopeAsyncFlowOption.Enabled)
+                : null;
+            await using var transaction = isAmbient ? null : await shop.Database.BeginTransactionAsync(Ct);
             await Assert.ThrowsAnyAsync<System.Data.Common.DbException>(() =>
-                shop.Database.ExecuteSqlRawAsync("ROLLBACK; SIGNAL SQLSTATE '40001' SET MYSQL_ERRNO = 1213", Ct)
+                shop.Database.ExecuteSqlRawAsync("SIGNAL SQLSTATE '40001' SET MYSQL_ERRNO = 1213", Ct)
             );
             await Faults.AddRecordAsync(shop, 1);
 
