@@ -4,18 +4,19 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 
 /// <summary>
 /// After a rollback, a context still regards the transaction's changes as saved, so a repeat may leave them out.
-/// Invariant: unless the context was cleared, a repeat commits records only with all the writes that were rolled back.
+/// Invariant: unless the context was cleared, work with records is repeated with all its writes.
 /// </summary>
 internal sealed class RolledBackWork(DbContext context, TrackerGeneration generation)
 {
     /// <summary>More than the retries of EF Core's execution strategies.</summary>
     private const int EarlierMax = 8;
 
+    /// <summary>A repeat may replace some of the entities that show whether the context has detached all.</summary>
+    private const int SampledEntities = 64;
+
     /// <summary>The latest transactions that are not known to have committed, oldest first.</summary>
     private readonly List<TransactionWork> _earlier = [];
-
-    /// <summary>Those of them that the latest transaction repeats in the same, uncleared context.</summary>
-    private List<TransactionWork> _repeated = [];
+    private StrategyAttempt? _committedIn;
 
     /// <summary>The latest transaction with a save, until it commits.</summary>
     internal TransactionWork? Latest { get; private set; }
@@ -28,11 +29,8 @@ internal sealed class RolledBackWork(DbContext context, TrackerGeneration genera
             work = Begin(transaction);
         var hadRecords = work.FirstRecord is not null;
         work.Add(writes, records);
-        work.Tracked = (generation.Current, context.TrackedEntities().FirstOrDefault());
-        if (hadRecords || work.FirstRecord is null)
-            return null;
-        _repeated = _earlier.FindAll(each => work.Repeats(each) && IsRemembered(each));
-        return FindProblem(work, isComplete: false);
+        work.Tracked = (generation.Current, [.. context.TrackedEntities().Take(SampledEntities)]);
+        return hadRecords || work.FirstRecord is null ? null : FindProblem(work, isComplete: false);
     }
 
     /// <summary>Returns the reason that a transaction must not commit, or null.</summary>
@@ -44,13 +42,13 @@ internal sealed class RolledBackWork(DbContext context, TrackerGeneration genera
         if (Latest is not { } work || !transaction.Equals(work.Transaction))
             return;
         _earlier.RemoveAll(work.Repeats);
-        (Latest, _repeated) = (null, []);
+        (Latest, _committedIn) = (null, work.Attempt);
     }
 
     internal void Clear()
     {
         _earlier.Clear();
-        (Latest, _repeated) = (null, []);
+        (Latest, _committedIn) = (null, null);
     }
 
     private TransactionWork Begin(object transaction)
@@ -61,17 +59,24 @@ internal sealed class RolledBackWork(DbContext context, TrackerGeneration genera
             _earlier.Add(Latest);
         if (_earlier.Count > EarlierMax)
             _earlier.RemoveAt(0);
-        _repeated = [];
-        return Latest = new(transaction);
+        return Latest = new(transaction) { FollowsCommit = _committedIn == StrategyAttempt.Current };
     }
 
     /// <summary>Some applications detach each entity instead of calling <c>Clear()</c>.</summary>
     private bool IsRemembered(TransactionWork work) =>
         work.Tracked.Generation == generation.Current
-        && (work.Tracked.Entity is not { } entity || context.TrackedEntities().Any(each => each == entity));
+        && (
+            work.Tracked.Entities is []
+            || context.TrackedEntities().Intersect(work.Tracked.Entities, ReferenceEqualityComparer.Instance).Any()
+        );
 
+    /// <summary>An empty repeat stores nothing, and is right if the earlier commit has only lost its response.</summary>
     private string? FindProblem(TransactionWork work, bool isComplete) =>
-        _repeated.Select(each => work.FindOmitted(each, isComplete)).FirstOrDefault(static each => each is not null)
+        _earlier
+            .Where(each => work.FirstRecord is not null || (work.HasEntities && each.FirstRecord is not null))
+            .Where(each => work.Repeats(each) && IsRemembered(each))
+            .Select(each => work.FindOmitted(each, isComplete))
+            .FirstOrDefault(static each => each is not null)
             is var (type, _, property)
             ? $"The transaction repeats one that has rolled back, but not its change of {property?.Name ?? "the rows"} in {type.DisplayName()}, because the context regards that as saved. Call ChangeTracker.Clear(), and then repeat all the work."
             : null;

@@ -1,21 +1,4 @@
-using Microsoft.EntityFrameworkCore.ChangeTracking;
-using Microsoft.EntityFrameworkCore.Metadata;
-
 namespace RaftLog.Client.EntityFrameworkCore.Outbox;
-
-/// <summary>The insertion or deletion of an entity, or the update of one of its properties.</summary>
-internal readonly record struct Write(IEntityType Type, EntityState State, IPropertyBase? Property = null)
-{
-    /// <summary>Returns the writes of the next save.</summary>
-    internal static List<Write> ListPending(DbContext context) => [.. context.Changes().SelectMany(Of)];
-
-    private static IEnumerable<Write> Of(EntityEntry entry) =>
-        entry.State != EntityState.Modified
-            ? [new(entry.Metadata, entry.State)]
-            : from member in entry.Members
-            where member is not NavigationEntry && member.IsModified
-            select new Write(entry.Metadata, entry.State, member.Metadata);
-}
 
 /// <summary>The writes and the first record that one transaction has saved.</summary>
 /// <param name="transaction">The id of an explicit transaction, or an ambient one's information.</param>
@@ -29,12 +12,17 @@ internal sealed class TransactionWork(object transaction)
 
     internal object Transaction => transaction;
 
+    internal StrategyAttempt Attempt => _attempt;
+
+    /// <summary>True if its strategy's delegate may have committed another transaction first.</summary>
+    internal bool FollowsCommit { get; init; }
+
     internal bool HasEntities => _writes.Count > 0;
 
     internal PendingRecord? FirstRecord { get; private set; }
 
-    /// <summary>The tracker's generation after the last save, and one of its entities if it had any.</summary>
-    internal (object Generation, object? Entity) Tracked { get; set; }
+    /// <summary>The tracker's generation after the last save, and some of its entities.</summary>
+    internal (object Generation, object[] Entities) Tracked { get; set; }
 
     internal void Add(List<Write> writes, List<PendingRecord> records)
     {
@@ -46,15 +34,21 @@ internal sealed class TransactionWork(object transaction)
     /// <summary>True if this transaction does again what an earlier one has failed to commit.</summary>
     internal bool Repeats(TransactionWork earlier)
     {
+        // Only a retry shows that another context's transaction has failed.
         var isRetry = _attempt.IsRetryOf(earlier._attempt);
-        if (earlier.FirstRecord is not { } undone)
-            return isRetry;
+        if (
+            earlier.FirstRecord is { Loss: var loss }
+            && (loss is null || (loss == RecordLoss.OutcomeUnknown && !isRetry))
+        )
+            return false;
 
         // A repeated record may have a new time or id.
         var likeness = isRetry ? Likeness.Topic : Likeness.Content;
-        return FirstRecord is { } record
-            && undone.Loss is RecordLoss.Dropped or RecordLoss.Discarded
-            && OutboxTable.Describe(record.Row, likeness) == OutboxTable.Describe(undone.Row, likeness);
+        return (isRetry && (!earlier.FollowsCommit || earlier.FirstRecord is null))
+            || (
+                (FirstRecord, earlier.FirstRecord) is ({ } record, { } undone)
+                && OutboxTable.Describe(record.Row, likeness) == OutboxTable.Describe(undone.Row, likeness)
+            );
     }
 
     /// <summary>Returns a write of an earlier transaction that this one lacks, or null.</summary>

@@ -264,6 +264,72 @@ public class RepeatedEntityTests
         });
 
     [Fact]
+    public Task A_retry_does_not_commit_without_the_update_and_the_record_that_it_skips() =>
+        RunAsync([], async (shop, _) =>
+        {
+            if (++_attempts == 1)
+            {
+                shop.Add(new Account { Id = 1 });
+                await shop.SaveChangesAsync(Ct);
+            }
+
+            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            if (await shop.Accounts.SingleAsync(Ct) is { Entries: not "paid" } account)
+            {
+                account.Entries = "paid";
+                await Faults.AddRecordAsync(shop, 1);
+            }
+
+            shop.Add(new Account { Id = 1 + _attempts });
+            await shop.SaveChangesAsync(Ct);
+            if (_attempts == 1)
+                throw new TimeoutException();
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync(Ct));
+        });
+
+    [Fact]
+    public Task A_retry_in_the_transaction_of_another_context_does_not_omit_a_column_of_a_complex_property() =>
+        RunAsync([], async (shop, _) =>
+        {
+            if (++_attempts == 1)
+            {
+                shop.Add(new Customer());
+                await shop.SaveChangesAsync(Ct);
+                await shop.Database.OpenConnectionAsync(Ct);
+            }
+
+            await using var transaction = await shop.Database.GetDbConnection().BeginTransactionAsync(Ct);
+            await using var joined = await shop.Database.UseTransactionAsync(transaction, Ct);
+            (await shop.Set<Customer>().SingleAsync(Ct)).Progress = new("paid", _attempts);
+            await Faults.AddRecordAsync(shop, _attempts);
+            var failure = await Record.ExceptionAsync(() => shop.SaveChangesAsync(Ct));
+            if (_attempts == 1)
+                throw new TimeoutException();
+
+            Assert.Contains("its change of Stage in Customer", failure?.Message, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public Task A_retry_does_not_omit_a_value_object_that_replaces_an_equal_one() => RunAsync([], async (shop, _) =>
+        {
+            if (++_attempts == 1)
+            {
+                shop.Add(new Customer());
+                await shop.SaveChangesAsync(Ct);
+            }
+
+            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            (await shop.Set<Customer>().SingleAsync(Ct)).Address = new() { City = "Bergen" };
+            await Faults.AddRecordAsync(shop, _attempts);
+            var failure = await Record.ExceptionAsync(() => shop.SaveChangesAsync(Ct));
+            if (_attempts == 1)
+                throw new TimeoutException();
+
+            Assert.Contains("its change of City in Address", failure?.Message, StringComparison.Ordinal);
+        });
+
+    [Fact]
     public Task Clear_drops_the_record_of_a_deletion_that_was_rolled_back() => RunAsync([], async (shop, _) =>
         {
             var account = shop.Add(new Account { Id = 1 }).Entity;

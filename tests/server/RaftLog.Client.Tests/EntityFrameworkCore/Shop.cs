@@ -18,6 +18,7 @@ internal class Shop(DbContextOptions<Shop> options) : DbContext(options)
         account.Property(static each => each.Version).IsConcurrencyToken();
         var customer = modelBuilder.Entity<Customer>();
         customer.Property(static each => each.Version).IsConcurrencyToken();
+        customer.ComplexProperty(static each => each.Progress);
         customer.OwnsOne(static each => each.Address);
         modelBuilder.Entity<Gauge>().HasChangeTrackingStrategy(ChangeTrackingStrategy.ChangingAndChangedNotifications);
         modelBuilder.AddOutboxTables().AddInboxTable();
@@ -54,7 +55,11 @@ internal sealed class Customer
     public Address Address { get; set; } = new();
 
     public List<Contact> Contacts { get; } = [];
+
+    public Progress Progress { get; set; } = new("new", 0);
 }
+
+internal sealed record Progress(string Stage, int Step);
 
 internal sealed class Address
 {
