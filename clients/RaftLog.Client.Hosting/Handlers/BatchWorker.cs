@@ -212,7 +212,16 @@ internal sealed class BatchWorker<TKey, TValue>(
         CancellationToken ct
     ) =>
         await handler
-            .Pipeline.RunAsync(batching.Call, records, records, originals, attempt: 1, worker.Progress, ct)
+            .Pipeline.RunAsync(
+                worker.Processor,
+                batching.Call,
+                records,
+                records,
+                originals,
+                attempt: 1,
+                worker.Progress,
+                ct
+            )
             .ConfigureAwait(false);
 
     private static TopicPartition PartitionOf(RawRecord record) => new(record.Topic, record.Partition);

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using RaftLog.Client.Hosting.ExactlyOnce;
+using RaftLog.Client.Processing;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
@@ -58,6 +59,7 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
 
     /// <summary>Runs the attempt for one record. Only middleware needs it in a list.</summary>
     internal ValueTask<IReadOnlyList<OutputRecord>> RunAsync<TInput, TKey, TValue>(
+        RecordProcessor<TKey, TValue> processor,
         HandlerCall<TInput> call,
         TInput input,
         in ConsumedRecord<TKey, TValue> record,
@@ -67,13 +69,14 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
         CancellationToken ct
     ) =>
         middleware.Length == 0
-            ? RunAsync<TInput, TKey, TValue>(call, input, [], [], attempt, progress, ct)
-            : RunAsync<TInput, TKey, TValue>(call, input, [record], [rawRecord], attempt, progress, ct);
+            ? RunAsync(processor, call, input, [], [], attempt, progress, ct)
+            : RunAsync(processor, call, input, [record], [rawRecord], attempt, progress, ct);
 
     /// <returns>
     /// The output of the last handler call; empty if that call failed or the middleware never called the handler.
     /// </returns>
     internal async ValueTask<IReadOnlyList<OutputRecord>> RunAsync<TInput, TKey, TValue>(
+        RecordProcessor<TKey, TValue> processor,
         HandlerCall<TInput> call,
         TInput input,
         IReadOnlyList<ConsumedRecord<TKey, TValue>> records,
@@ -114,6 +117,10 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
             {
                 await Task.Delay((backoff ??= new(ConflictBackoff, ConflictBackoffMax)).Next(), Time, ct)
                     .ConfigureAwait(false);
+
+                // The handler may have changed the values.
+                records = await processor.DeserializeAsync(rawRecords, ct).ConfigureAwait(false);
+                input = WithRecords(input, records);
             }
             catch
             {
@@ -122,6 +129,19 @@ internal sealed class HandlerPipeline(IServiceScopeFactory scopes, Type handler,
             }
         }
     }
+
+    private static TInput WithRecords<TInput, TKey, TValue>(
+        TInput input,
+        IReadOnlyList<ConsumedRecord<TKey, TValue>> records
+    ) =>
+        (TInput)(
+            input switch
+            {
+                ShareDelivery<TKey, TValue> delivery => delivery.With(records[0]),
+                ConsumedRecord<TKey, TValue> => records[0],
+                _ => (object)records,
+            }
+        );
 
     private async ValueTask<IReadOnlyList<OutputRecord>> RunMiddlewareAsync<TInput, TKey, TValue>(
         IServiceProvider scope,

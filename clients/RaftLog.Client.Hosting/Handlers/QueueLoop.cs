@@ -71,6 +71,7 @@ internal sealed class QueueLoop<TKey, TValue>(
     private async ValueTask HandleAsync(ShareDelivery<TKey, TValue> delivery, CancellationToken ct) =>
         await pipeline
             .RunAsync(
+                _consumer.Processor,
                 call,
                 delivery,
                 [delivery.Record],

@@ -107,7 +107,7 @@ internal sealed class RecordWorker<TKey, TValue>(GroupHandler<TKey, TValue> hand
         async ValueTask CallAsync(ConsumedRecord<TKey, TValue> typed, CancellationToken ct)
         {
             var output = await handler
-                .Pipeline.RunAsync(handler.Call, typed, typed, original, attempt, Progress, ct)
+                .Pipeline.RunAsync(Processor, handler.Call, typed, typed, original, attempt, Progress, ct)
                 .ConfigureAwait(false);
             Committer?.Put(record, output);
         }

@@ -117,7 +117,7 @@ internal sealed class RecordProcessor<TKey, TValue>(
         return typed;
     }
 
-    private async ValueTask<ConsumedRecord<TKey, TValue>[]> DeserializeAsync(
+    internal async ValueTask<ConsumedRecord<TKey, TValue>[]> DeserializeAsync(
         IReadOnlyList<RawRecord> batch,
         CancellationToken ct
     )

@@ -19,7 +19,6 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
     private static readonly TimeSpan RetryBackoffMax = TimeSpan.FromSeconds(5);
 
     private readonly ShareFlow _flow;
-    private readonly RecordProcessor<TKey, TValue> _processor;
     private readonly ConsumerTelemetry _telemetry;
     private readonly IProcessingMonitor? _monitor;
     private readonly Lazy<Task> _disposal;
@@ -28,7 +27,7 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
     {
         options.Check();
         (_telemetry, _monitor) = (new ConsumerTelemetry(client.Options, options.GroupId), options.Monitor);
-        _processor = new(options.KeyDeserializer, options.ValueDeserializer, _telemetry, _monitor);
+        Processor = new(options.KeyDeserializer, options.ValueDeserializer, _telemetry, _monitor);
         _flow = new ShareFlow(client, options.GroupId, options.Topics, _monitor)
         {
             Capacity = options.MaxConcurrency,
@@ -41,6 +40,8 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
             client.Unregister(this);
         });
     }
+
+    internal RecordProcessor<TKey, TValue> Processor { get; }
 
     /// <summary>
     /// Runs a handler for each record, up to <see cref="ShareConsumerOptions{TKey,TValue}.MaxConcurrency"/> at once.
@@ -74,7 +75,7 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
             ShareDelivery<TKey, TValue>? delivery = null;
             await ProcessAsync(
                     held,
-                    (raw, token) => _processor.TryReadAsync(raw, record => delivery = new(record, held), token),
+                    (raw, token) => Processor.TryReadAsync(raw, record => delivery = new(record, held), token),
                     stopping: ct,
                     abort: ct
                 )
@@ -168,7 +169,7 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
     {
         try
         {
-            await ProcessAsync(held, (raw, ct) => _processor.TryAsync(raw, CallAsync, ct), stopping, abort)
+            await ProcessAsync(held, (raw, ct) => Processor.TryAsync(raw, CallAsync, ct), stopping, abort)
                 .ConfigureAwait(false);
         }
         finally

@@ -53,7 +53,11 @@ public sealed class ShareDelivery<TKey, TValue>
     public ShareOutcome Outcome => _held?.Acknowledgement?.Outcome ?? (ShareOutcome)Volatile.Read(ref _outcome);
 
     /// <summary>The bytes of <see cref="Record"/>; the default for a delivery without a consumer.</summary>
-    internal ConsumedRecord<byte[], byte[]> RawRecord { get; }
+    internal ConsumedRecord<byte[], byte[]> RawRecord { get; private init; }
+
+    /// <summary>Returns the same delivery with another instance of its record.</summary>
+    internal ShareDelivery<TKey, TValue> With(ConsumedRecord<TKey, TValue> record) =>
+        _held is null ? new(record, DeliveryCount) : new(record, _held) { RawRecord = RawRecord };
 
     /// <summary>
     /// Reports that the record was processed. The acknowledgement is sent even if the task is not awaited.

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
@@ -240,6 +241,29 @@ public class InboxFailureTests
     }
 
     [Fact]
+    public async Task A_repeat_after_a_conflict_gets_the_value_as_it_was_sent()
+    {
+        await using var scene = await Scene.StartAsync();
+        await SendAsync(scene, """["last"]""");
+
+        await scene.StartInstanceAsync(
+            static o => o.RunsRelay = false,
+            static b =>
+                b.AddInbox<Shop>()
+                    .AddHandler<ChangesValue, string, List<string>>(static o =>
+                        (o.GroupId, o.Topics, o.ValueDeserializer) = (
+                            "billing",
+                            ["orders"],
+                            Serdes.Json<List<string>>()
+                        )
+                    )
+                    .Services.AddSingleton(new StrongBox<int>())
+        );
+
+        Assert.Equal(["last"], await scene.EffectsUntilAsync("last"));
+    }
+
+    [Fact]
     public async Task A_value_that_breaks_the_connection_counts_against_its_record()
     {
         Assert.SkipUnless(Scene.HasServer && !Scene.IsMySql, "needs RAFTLOG_POSTGRES");
@@ -311,6 +335,17 @@ public class InboxFailureTests
             {end}
             """
         );
+    }
+
+    internal sealed class ChangesValue(Shop shop, StrongBox<int> calls) : IRecordHandler<string, List<string>>
+    {
+        public ValueTask HandleAsync(ConsumedRecord<string, List<string>> record, CancellationToken ct)
+        {
+            Assert.NotNull(record.Value);
+            shop.AddRange(record.Value.Select(static text => new Effect { Text = text }));
+            record.Value.Insert(0, "changed");
+            return ++calls.Value == 1 ? throw new DbUpdateConcurrencyException() : default;
+        }
     }
 
     internal sealed class TenantChoice(Shop shop, Scene tenant) : IHandlerMiddleware
