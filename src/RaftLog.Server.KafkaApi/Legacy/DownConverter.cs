@@ -70,7 +70,10 @@ internal sealed class DownConverter(byte magic, int requestedBytesMax)
                 Key = record.Key,
                 Value = record.Value,
             };
-            var room = Math.Min(_bytesMax - Bytes, (long)partition.BytesMax - partition.Messages.WrittenCount);
+
+            // A partition's first message may exceed the limit that its compressed batch has met.
+            var written = partition.Messages.WrittenCount;
+            var room = Math.Min(_bytesMax - Bytes, written == 0 ? long.MaxValue : (long)partition.BytesMax - written);
             if (message.Bytes > room && !(Bytes == 0 && _mayExceedLimits))
                 return null;
             message.WriteTo(partition.Messages, offset);

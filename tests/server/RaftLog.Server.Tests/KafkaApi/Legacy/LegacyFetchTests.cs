@@ -91,6 +91,21 @@ public sealed class LegacyFetchTests(SharedBroker shared) : IClassFixture<Shared
         }
     }
 
+    [Fact]
+    public async Task A_record_that_expands_beyond_the_partitions_limit_waits_for_no_turn()
+    {
+        using var client = await ConnectAsync(partitions: 2);
+        var request = Batches.Fetch(_topic, 0, 0);
+        request.Topics = [Batches.Topic(_topic, 0, 0, bytesMax: 1000), Batches.Topic(_topic, 1, 0, bytesMax: 1000)];
+        var compressed = Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Gzip }, new string('x', 5000));
+        foreach (var partition in (int[])[0, 1])
+            await client.ProduceAsync(_topic, compressed, partition: partition);
+
+        var response = await client.RoundTripAsync<FetchRequest, FetchResponse>(request, 3);
+
+        Assert.All(response.Responses.Single().Partitions, static each => Assert.Single(each.Messages()));
+    }
+
     [Theory]
     [InlineData(2, 1)]
     [InlineData(3, 0)]
