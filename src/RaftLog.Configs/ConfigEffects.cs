@@ -23,6 +23,8 @@ public sealed class ConfigEffects(Func<string, string?> valueOf)
             return OfRetention(name);
         if (name == TopicConfigs.LocalRetentionMs || name == TopicConfigs.LocalRetentionBytes)
             return OfLocalRetention();
+        if (name == TopicConfigs.MessageTimestampDifferenceMaxMs)
+            return "has no effect. Set message.timestamp.before.max.ms and message.timestamp.after.max.ms instead.";
         var isOfCompaction =
             name == TopicConfigs.MinCleanableDirtyRatio
             || name == TopicConfigs.MaxCompactionLagMs

@@ -23,6 +23,9 @@ public static class TopicConfigs
     /// <summary>Value of <see cref="ShareRetentionPolicy"/>: retention waits for share groups.</summary>
     public const string ShareRetentionWait = "wait";
 
+    /// <summary>A config that Kafka 4 has removed, and that is only stored.</summary>
+    public const string MessageTimestampDifferenceMaxMs = "message.timestamp.difference.max.ms";
+
     /// <summary>Value of <see cref="ShareRetentionPolicy"/>: unfinished records first get a dead letter.</summary>
     public const string ShareRetentionDeadLetter = "dead-letter";
 
@@ -415,7 +418,7 @@ public static class TopicConfigs
                 )
                 .From("log.message.format.version"),
             Long(
-                    "message.timestamp.difference.max.ms",
+                    MessageTimestampDifferenceMaxMs,
                     long.MaxValue,
                     "The predecessor of message.timestamp.before.max.ms and .after.max.ms in Kafka before 4.0."
                         + StoredOnly,

@@ -276,28 +276,27 @@ internal sealed class SourceCluster : IAsyncDisposable
         return _client.DisposeAsync();
     }
 
-    /// <summary>Kafka before 3.6 has one config for both limits, and by default accepts any timestamp.</summary>
+    /// <summary>
+    /// Kafka 3 has one config for both limits, which by default accepts any timestamp. Since 3.6, it applies where the
+    /// newer configs set no limit.
+    /// </summary>
     private static ImmutableArray<SourceConfig> WithTimestampLimits(ImmutableArray<SourceConfig> configs)
     {
-        const string Difference = "message.timestamp.difference.max.ms";
-        if (configs.Any(static each => each.Name == TopicConfigs.MessageTimestampAfterMaxMs))
-            return configs;
+        var unlimited = $"{long.MaxValue}";
         var limit = configs.FirstOrDefault(
-            static each => each.Name == Difference,
-            new(Difference, $"{long.MaxValue}", false)
+            static each => each.Name == TopicConfigs.MessageTimestampDifferenceMaxMs,
+            new(TopicConfigs.MessageTimestampDifferenceMaxMs, unlimited, false)
         );
-        return
-        [
-            .. configs.Remove(limit),
-            limit with
-            {
-                Name = TopicConfigs.MessageTimestampBeforeMaxMs,
-            },
-            limit with
-            {
-                Name = TopicConfigs.MessageTimestampAfterMaxMs,
-            },
-        ];
+        foreach (
+            var name in (string[])[TopicConfigs.MessageTimestampBeforeMaxMs, TopicConfigs.MessageTimestampAfterMaxMs]
+        )
+        {
+            var own = configs.FirstOrDefault(each => each.Name == name);
+            if (own == default || (own.Value == unlimited && limit.Value != unlimited))
+                configs = configs.Remove(own).Add(limit with { Name = name });
+        }
+
+        return configs.Remove(limit);
     }
 
     private async Task<string> ReadStateAsync(string groupId, CancellationToken ct)
