@@ -217,7 +217,7 @@ public static class RaftLogBuilderExtensions
         }
 
         services.TryAddScoped(scope => new InboxMiddleware<TContext>(
-            scope.GetRequiredService<TContext>(),
+            InboxMiddleware.Resolve<TContext>(scope),
             OptionsOf<TContext, InboxOptions>(scope),
             TimeOf(builder, scope)
         ));

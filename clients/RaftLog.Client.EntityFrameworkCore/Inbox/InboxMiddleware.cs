@@ -1,6 +1,7 @@
 using System.Data;
 using System.Data.Common;
 using System.Diagnostics.Metrics;
+using Microsoft.Extensions.DependencyInjection;
 using RaftLog.Client.EntityFrameworkCore.Outbox;
 using RaftLog.Client.Hosting;
 using RaftLog.Client.Telemetry;
@@ -72,6 +73,21 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
 
             // Outer middleware may call again with the same context.
             db.ChangeTracker.Clear();
+            throw;
+        }
+    }
+
+    /// <summary>A context's options may connect to its database, as for MySQL's server version.</summary>
+    internal static TContext Resolve<TContext>(IServiceProvider scope)
+        where TContext : DbContext
+    {
+        try
+        {
+            return scope.GetRequiredService<TContext>();
+        }
+        catch (Exception e) when (Failure.HasCause(e, static cause => cause is DbException))
+        {
+            Failure.Mark(e, FailureKind.Outage);
             throw;
         }
     }

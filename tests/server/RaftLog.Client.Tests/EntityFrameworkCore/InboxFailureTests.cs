@@ -264,6 +264,37 @@ public class InboxFailureTests
     }
 
     [Fact]
+    public async Task Options_that_cannot_reach_their_database_use_up_no_attempt()
+    {
+        await using var scene = await Scene.StartAsync();
+        var failures = 0;
+        await scene.StartInstanceAsync(
+            static o => o.RunsRelay = false,
+            static b =>
+                b.AddInbox<Shop>()
+                    .AddHandler<InboxTests.Records, string, string>(static o =>
+                        (o.GroupId, o.Topics, o.AttemptsMax, o.RetryRules) = (
+                            "billing",
+                            ["orders"],
+                            1,
+                            [RetryRule.Skip<Exception>()]
+                        )
+                    ),
+            _ =>
+            {
+                if (Interlocked.Decrement(ref failures) >= 0)
+                    throw new Scene.BusyException();
+            },
+            isPooled: false
+        );
+
+        Volatile.Write(ref failures, 3);
+        await SendAsync(scene, "last");
+
+        Assert.Equal(["last"], await scene.EffectsUntilAsync("last"));
+    }
+
+    [Fact]
     public async Task A_value_that_breaks_the_connection_counts_against_its_record()
     {
         Assert.SkipUnless(Scene.HasServer && !Scene.IsMySql, "needs RAFTLOG_POSTGRES");
