@@ -54,7 +54,7 @@ internal class Coordinator : IDisposable
         get
         {
             if (!_isStopped && _services.Cluster.Image.TryGetTopic(_kind.Topic, out var topic))
-                AttachMissing(topic);
+                AttachAll(topic);
             return _shards.Values.Where(static shard => shard.Partition.Status.IsLeader);
         }
     }
@@ -201,23 +201,19 @@ internal class Coordinator : IDisposable
             Log.NotCompacted(_services.Logger, _kind.Topic, ClusterFeatures.CompactionLevel, brokers);
     }
 
-    private void AttachMissing(TopicImage topic)
-    {
-        foreach (var partition in topic.Partitions)
-            TryFindShard(topic.GroupOf(partition.Index), out _);
-    }
-
     private void AttachAll(TopicImage topic)
     {
-        AttachMissing(topic);
         foreach (var (id, shard) in _shards)
         {
             // Remove a shard whose replica was closed. A reopened replica needs a new shard.
             if (_services.Partitions.TryGet(id, out var present) && ReferenceEquals(present, shard.Partition))
                 continue;
-            if (_shards.TryRemove(id, out _))
+            if (_shards.TryRemove(KeyValuePair.Create(id, shard)))
                 shard.Detach();
         }
+
+        foreach (var partition in topic.Partitions)
+            TryFindShard(topic.GroupOf(partition.Index), out _);
     }
 
     private async Task<ErrorCode> CreateTopicAsync()

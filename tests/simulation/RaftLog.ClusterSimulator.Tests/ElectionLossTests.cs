@@ -181,6 +181,9 @@ public sealed class ElectionLossTests : RecoveryScenario
             await ElectAsync(Output);
             await ElectAsync(offsets);
 
+            using var client = Cluster[3].Connect();
+            var listed = await client.RoundTripAsync<ListGroupsRequest, ListGroupsResponse>(new(), 4);
+            Assert.True(listed is { Groups: [_] } or { ErrorCode: ErrorCode.CoordinatorLoadInProgress });
             Assert.Equal(end, await Cluster.Operator.ListOffsetAsync("g", Output));
             var start = Cluster.Operator.FetchOffsetAsync("g", Output);
             await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(3));
