@@ -26,8 +26,10 @@ internal static class GroupOffsetRewind
         IReadOnlyDictionary<(string Topic, int Partition), (Guid TopicId, Branch Branch)> branches
     )
     {
-        foreach (var (record, last, safe) in history.ListOffsets(followsSeeks: true))
+        foreach (var (record, last, earlier) in history.ListOffsets(followsSeeks: true))
         {
+            // An offset without a position only names a branch.
+            var safe = earlier is { Position: >= 0 } ? earlier : null;
             if (!branches.TryGetValue((record.Topic, record.Partition), out var restored))
                 continue;
             var (topicId, branch) = restored;
