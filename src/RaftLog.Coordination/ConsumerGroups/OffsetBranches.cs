@@ -38,6 +38,14 @@ internal sealed class OffsetBranches(GroupContext context)
         : MayMove(committed, topic, partition) ? Moved(committed, topic, partition)
         : committed;
 
+    /// <summary>True if an offset looks as a move leaves it: in the records that its branch has inherited.</summary>
+    internal bool WasKept(string name, int partition, CommittedOffset committed) =>
+        committed.LeaderEpoch < 0
+        && context.Topics.TryGet(name, out var topic)
+        && topic
+            .BranchOf(partition)
+            .Points.Any(point => committed.Position <= point.SharedEnd && point.SharedEnd != long.MaxValue);
+
     /// <summary>Returns the record of a new commit, on the branch on which the group's members are reading.</summary>
     internal OffsetRecord RecordOf(OffsetKey key, CommittedOffset offset)
     {

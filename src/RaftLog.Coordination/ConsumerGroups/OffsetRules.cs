@@ -131,6 +131,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         && (
             stored.IsMirrored
             || stored.IsFenced
+            || context.Branches.WasKept(topic, partition, stored)
             || context.Offsets.PrecedesElection(new(groupId, topic, partition))
             || Usable(topic, partition, stored)?.Branch != stored.Branch
         );

@@ -204,6 +204,20 @@ public sealed class RestoreLossTests : RecoveryScenario
         });
 
     [Fact]
+    public Task An_offset_that_a_restore_has_kept_follows_a_later_trim() =>
+        SimulateAsync(async () =>
+        {
+            await StartStandaloneAsync();
+            await Cluster.Operator.CommitAsync("g", Output, await Cluster.ProduceAsync(Output.Topic, "expired"));
+            var retained = await Cluster.ProduceAsync(Output.Topic, "retained");
+            await RestoreAsync(await BackUpAsync(), new(Output.Topic, Replace: true));
+
+            await Cluster.Operator.TrimAsync(Output, retained);
+
+            Assert.Equal(retained, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+        });
+
+    [Fact]
     public Task The_restore_of_a_deleted_topic_warns_of_partial_transactions() =>
         SimulateAsync(async () =>
         {
