@@ -85,7 +85,7 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
     internal static CliException FailureOf(
         string message,
         IReadOnlyList<BackupProblem> problems,
-        string caution = ""
+        string? remedy = null
     ) =>
         new(
             ExitCode.Failed,
@@ -93,7 +93,8 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
             $"{problems[0].Topic}-{problems[0].Partition}: {problems[0].Problem}",
             problems[0].Lost is [_, ..]
                 ? $"Check tiering.url, and put the objects back from a version or copy of the bucket. Only if no copy exists, give them up: raftlog topic skip-lost {problems[0].Topic}"
-                : $"Repeat this command when the cause is gone, or add --accept {problems[0].Topic}-{problems[0].Partition}.{caution}"
+                : remedy
+                    ?? $"Repeat this command when the cause is gone, or add --accept {problems[0].Topic}-{problems[0].Partition}."
         );
 
     /// <summary>Returns the problems that the operator has not accepted, and warns of the others.</summary>

@@ -90,7 +90,7 @@ internal abstract class RestoreVerb : Verb
             throw BackupApi.FailureOf(
                 $"The restore has ended, but its check failed for {DisplayFormat.Count(unaccepted.Count, "partition")}.",
                 unaccepted,
-                " After --replace, run 'raftlog cluster verify' instead: a repeat would discard the records written since."
+                "When the cause is gone, check again with 'raftlog cluster backup'. Do not repeat a --replace, which would discard the records written since."
             );
     }
 }
