@@ -54,6 +54,14 @@ internal static class AuthorizationChecks
             return;
         }
 
+        foreach (
+            var name in options.Security.SuperUsers.Where(static each =>
+                each.StartsWith("Group:", StringComparison.Ordinal)
+            )
+        )
+            warnings.Add(
+                $"{SuperUsers} has '{name}', which names a user, and no member of that group; list the users, or give the group ACLs"
+            );
         if (options.Security.Authorizer == AuthorizerKind.Observe)
             warnings.Add($"{Authorizer} is observe: ACL denials are logged but not enforced");
         if (options.Security.AllowEveryoneIfNoAcl)
