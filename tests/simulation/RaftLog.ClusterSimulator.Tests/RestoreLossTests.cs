@@ -119,6 +119,22 @@ public sealed class RestoreLossTests : RecoveryScenario
         });
 
     [Fact]
+    public Task Offset_0_has_the_metadata_by_which_kafka_node_recognizes_it() =>
+        SimulateAsync(async () =>
+        {
+            await StartStandaloneAsync();
+            await Cluster.Operator.CommitAsync("g", Output, 0);
+
+            using var client = Cluster[1].Connect();
+            var response = await client.RoundTripAsync<OffsetFetchRequest, OffsetFetchResponse>(
+                new() { GroupId = "g", Topics = [new() { Name = Output.Topic, PartitionIndexes = [0] }] },
+                1
+            );
+
+            Assert.Equal(" ", response.Topics[0].Partitions[0].Metadata);
+        });
+
+    [Fact]
     public Task A_restore_restarts_the_retention_of_offsets() =>
         SimulateAsync(async () =>
         {

@@ -110,17 +110,20 @@ internal sealed class OffsetFetchHandler(
             ErrorCode = context.Version >= GroupErrorsFromVersion ? group.ErrorCode : ErrorCode.None,
             Topics =
             [
-                .. topics.Select(static topic => new OffsetFetchResponse.Topic
+                .. topics.Select(topic => new OffsetFetchResponse.Topic
                 {
                     Name = topic.Name,
                     Partitions =
                     [
-                        .. topic.Partitions.Select(static row => new OffsetFetchResponse.Partition
+                        .. topic.Partitions.Select(row => new OffsetFetchResponse.Partition
                         {
                             PartitionIndex = row.PartitionIndex,
                             CommittedOffset = row.CommittedOffset,
                             CommittedLeaderEpoch = row.CommittedLeaderEpoch,
-                            Metadata = row.Metadata,
+                            // kafka-node takes offset 0 without metadata for a missing offset, and skips the records.
+                            Metadata = (context.Version, row.CommittedOffset, row.Metadata) is (1, 0, null or "")
+                                ? " "
+                                : row.Metadata,
                             ErrorCode = row.ErrorCode,
                         }),
                     ],

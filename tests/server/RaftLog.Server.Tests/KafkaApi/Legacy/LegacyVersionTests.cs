@@ -36,6 +36,21 @@ public sealed class LegacyVersionTests(SharedBroker shared) : IClassFixture<Shar
     }
 
     [Fact]
+    public async Task ListOffsets_v0_ends_a_longer_list_with_the_log_start()
+    {
+        using var client = await shared.Broker.ConnectAsync();
+        await client.CreateTopicAsync(_topic);
+        await client.ProduceAsync(_topic, Batches.Of("a", "b"));
+
+        var response = await client.RoundTripAsync<ListOffsetsRequest, ListOffsetsResponse>(
+            new() { Topics = [new() { Name = _topic, Partitions = [new() { Timestamp = -1, MaxNumOffsets = 2 }] }] },
+            0
+        );
+
+        Assert.Equal([2, 0], response.Topics[0].Partitions[0].OldStyleOffsets);
+    }
+
+    [Fact]
     public async Task Version_0_creates_describes_and_deletes_a_topic_and_the_client_is_counted()
     {
         using var client = await shared.Broker.ConnectAsync();
