@@ -38,6 +38,8 @@ internal sealed class PositionSpec
     /// </summary>
     internal bool IsAbsolute { get; private init; }
 
+    internal bool IsTime { get; private init; }
+
     /// <summary>Returns the offset that the position names, before it is clamped; null if it names none.</summary>
     internal long? NamedOffsetIn(int partition) => IsAbsolute ? _offsetOf?.Invoke(partition, 0) : null;
 
@@ -61,7 +63,7 @@ internal sealed class PositionSpec
                 IsAbsolute = true,
             },
             ['-', .. var digits] when TryParseCount(digits, out var count) => new PositionSpec((_, end) => end - count),
-            _ when TimeOf(text) is { } time => new PositionSpec(Position.AtTime(time)),
+            _ when TimeOf(text) is { } time => new PositionSpec(Position.AtTime(time)) { IsTime = true },
             _ => throw new FormatException(
                 "start, end, an offset (@42), each partition's offset (@0:42,1:17), records before the end (-100), a relative time (-2h), or a timestamp with a time zone (2026-01-31T10:00Z)"
             ),

@@ -14,20 +14,11 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
     /// <summary>The smallest possible timestamp, which means that the producer set none.</summary>
     private const long NoTimestampMs = -1;
 
-    private const int UntimedScanBytes = 1 << 20;
-
     /// <summary>The first record at or after <paramref name="timestampMs"/>; null when there is none.</summary>
-    /// <remarks>
-    /// A batch without timestamps counts by its append time, as in retention. Otherwise a trim would delete it, and a
-    /// seek would skip it, however new it is.
-    /// </remarks>
-    internal TimestampLookup? FindFirst(long timestampMs)
-    {
-        var timed = log.FindOffsetByTime(timestampMs, end, beforeSkip) is { } candidate
+    internal TimestampLookup? FindFirst(long timestampMs) =>
+        log.FindOffsetByTime(timestampMs, end, beforeSkip) is { } candidate
             ? Scan(Offset.Max(candidate.BaseOffset, start), timestampMs)
             : null;
-        return FindUntimed(timestampMs, timed?.Offset ?? end) ?? timed;
-    }
 
     /// <summary>Finds the first record with the largest timestamp (KIP-734), or null if there is none.</summary>
     /// <remarks>
@@ -71,15 +62,15 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
     private static TimestampLookup Describe(ReadOnlySpan<byte> batch, in FoundRecord record) =>
         new(record.Offset, record.TimestampMs, new Term(new RecordBatchHeader(batch).PartitionLeaderEpoch));
 
-    private BatchLease Read(Offset from, Offset until, int bytesMax = 1)
+    private BatchLease ReadOne(Offset from, Offset until)
     {
         var batches = new BatchLease();
         while (from < until)
         {
             try
             {
-                if (log.TryReadTail(from, until, bytesMax, atLeastOne: true, batches) == LogReadStatus.NotInMemory)
-                    log.Read(from, until, bytesMax, atLeastOne: true, batches);
+                if (log.TryReadTail(from, until, 1, atLeastOne: true, batches) == LogReadStatus.NotInMemory)
+                    log.Read(from, until, 1, atLeastOne: true, batches);
                 return batches;
             }
             catch (LogCorruptException e) when (e.Corruption.EndOffset > from)
@@ -92,34 +83,11 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
         return batches;
     }
 
-    /// <summary>Only the append time of a segment's last such batch is known, so the result may be older.</summary>
-    private TimestampLookup? FindUntimed(long timestampMs, Offset before)
-    {
-        var segments = log.SegmentBoundaries;
-        foreach (var (i, segment) in segments.Index().Where(each => each.Item.LastUntimedMs >= timestampMs))
-        {
-            var until = i + 1 < segments.Length ? Offset.Min(segments[i + 1].BaseOffset, before) : before;
-            for (var from = Offset.Max(segment.BaseOffset, start); from < until; )
-            {
-                using var batches = Read(from, until, UntimedScanBytes);
-                foreach (var batch in batches.Batches)
-                {
-                    if (new RecordBatchHeader(batch.Span) is { MaxTimestamp: < 0, RecordsCount: > 0 } header)
-                        return Describe(batch.Span, new(Offset.Max(header.BaseOffset, from), segment.LastUntimedMs));
-                }
-
-                from = batches.Batches.Count == 0 ? until : batches.EndOffset;
-            }
-        }
-
-        return null;
-    }
-
     private TimestampLookup? Scan(Offset from, long timestampMs, int batchesMax = int.MaxValue)
     {
         for (var i = 0; i < batchesMax && from < end; i++)
         {
-            using var batches = Read(from, end);
+            using var batches = ReadOne(from, end);
             if (batches.Batches.Count == 0)
                 return null;
             var batch = batches.Batches[0].Span;
@@ -159,7 +127,7 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
     {
         while (from < until)
         {
-            using var batches = Read(from, until);
+            using var batches = ReadOne(from, until);
             if (batches.Batches.Count == 0)
                 return best;
             var batch = batches.Batches[0].Span;

@@ -57,23 +57,18 @@ internal sealed class RemoteReader(RemoteStorage storage, RaftGroupId group, Rem
     {
         await foreach (
             var row in _objects.WalkAsync(catalog.Rows, row =>
-                row.Overlaps(start, end) && Math.Max(row.MaxTimestampMs, row.NewestTimeMs) >= timestampMs
+                row.Overlaps(start, end) && row.MaxTimestampMs >= timestampMs
             )
         )
         {
-            var first = Offset.Max(row.Start.Offset, start);
             foreach (var block in (await _objects.ReadFooterAsync(row)).Blocks)
             {
-                // Records without timestamps count by their append time, as in the local log.
-                if (block.MaxTimestampMs < 0 && first < block.End.Offset && row.NewestTimeMs >= timestampMs)
-                    return new(first, row.NewestTimeMs);
                 if (
                     block.End.Offset > start
                     && block.MaxTimestampMs >= timestampMs
                     && await SearchAsync(row, block, start, timestampMs) is { } found
                 )
                     return found;
-                first = Offset.Max(first, block.End.Offset);
             }
         }
 

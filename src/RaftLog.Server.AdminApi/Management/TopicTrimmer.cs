@@ -7,6 +7,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Requests;
+using RaftLog.Server.AdminApi.Resources;
 using RaftLog.Server.Cluster.Health;
 
 namespace RaftLog.Server.AdminApi.Management;
@@ -23,6 +24,8 @@ internal static class TopicTrimmer
         TopicChanges.RequireId(topic, trim.TopicId);
         RequireTrimmable(request, topic);
         var effects = await PlanAsync(request, trim, topic, SelectPartitions(trim, topic));
+        if (trim.Before is TrimTarget.Time)
+            await RequireTimestampsAsync(request, topic, effects);
         if (trim.DryRun)
             return new TrimEffect(IsApplied: false, effects);
 
@@ -117,6 +120,43 @@ internal static class TopicTrimmer
                 );
             return new LogRange(starts[partition], end).TrimBefore(partition, requested);
         });
+    }
+
+    private static async Task RequireTimestampsAsync(ApiRequest request, TopicImage topic, List<TrimmedPartition> cuts)
+    {
+        var problem = await TrimByTime.FindProblemAsync(
+            cuts,
+            ranges => ReadLastTimestampsAsync(request, topic, ranges),
+            async timeMs =>
+                await Leaders.RequireOffsetsAsync(request, topic, cuts.ConvertAll(static cut => cut.Partition), timeMs)
+        );
+        if (problem is not null)
+            throw ApiException.Conflict(ErrorCode.PolicyViolation, $"{problem} {TrimByTime.Remedy}");
+    }
+
+    private static async Task<Dictionary<int, long>?> ReadLastTimestampsAsync(
+        ApiRequest request,
+        TopicImage topic,
+        Dictionary<int, LogRange> ranges
+    )
+    {
+        Dictionary<int, long> last = [];
+        try
+        {
+            foreach (var (partition, range) in ranges)
+            {
+                await foreach (
+                    var record in RecordCursor.ReadAllAsync(request, topic, partition, range, isReadCommitted: false)
+                )
+                    last[partition] = record.Timestamp.Value;
+            }
+        }
+        catch (ApiException)
+        {
+            return null;
+        }
+
+        return last;
     }
 
     /// <returns>The partitions whose trim the leader did not acknowledge.</returns>

@@ -1,5 +1,6 @@
 using System.Text;
 using RaftLog.Admin.Models;
+using RaftLog.Admin.Planning;
 using RaftLog.Admin.Redrive;
 using RaftLog.Configs;
 using RaftLog.Primitives;
@@ -14,8 +15,6 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// <summary>Makes the calls of a redrive as the admin API's caller. A failed produce is not retried.</summary>
 internal sealed class CallerRedriveCluster(ApiRequest request) : IRedriveCluster
 {
-    private const int FetchBytes = 256 << 10;
-
     private Task _sending = Task.CompletedTask;
 
     public TimeProvider Time => request.Services.Time;
@@ -49,26 +48,11 @@ internal sealed class CallerRedriveCluster(ApiRequest request) : IRedriveCluster
         bool isReadCommitted
     )
     {
-        var query = RecordQuery.OfWholeRecords(isReadCommitted);
         foreach (var (partition, start) in starts)
         {
-            var cursor = new RecordCursor(
-                request,
-                query,
-                null,
-                request.ExistingTopic(topic),
-                partition,
-                (start, ends[partition]),
-                start,
-                null
-            );
-            while (!cursor.IsDone)
-            {
-                if (cursor.HasRecord)
-                    yield return RecordOf(topic, cursor.Take());
-                else
-                    await cursor.AdvanceAsync(FetchBytes);
-            }
+            var (image, range) = (request.ExistingTopic(topic), new LogRange(start, ends[partition]));
+            await foreach (var record in RecordCursor.ReadAllAsync(request, image, partition, range, isReadCommitted))
+                yield return RecordOf(topic, record);
         }
     }
 

@@ -1,4 +1,5 @@
 using RaftLog.Admin.Models;
+using RaftLog.Admin.Planning;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -26,6 +27,8 @@ internal sealed class RecordCursor(
     long? boundMs
 )
 {
+    private const int WholeRecordsFetchBytes = 256 << 10;
+
     private readonly Queue<StoredRecord> _found = [];
 
     /// <summary>The boundary between scanned and unscanned offsets.</summary>
@@ -57,6 +60,36 @@ internal sealed class RecordCursor(
     internal long ScannedRecords { get; private set; }
 
     internal long ScannedBytes { get; private set; }
+
+    /// <summary>Reads the whole records of a range, in offset order.</summary>
+    /// <exception cref="ApiException">The records cannot be read right now.</exception>
+    internal static async IAsyncEnumerable<StoredRecord> ReadAllAsync(
+        ApiRequest request,
+        TopicImage topic,
+        int partition,
+        LogRange range,
+        bool isReadCommitted
+    )
+    {
+        var query = RecordQuery.OfWholeRecords(isReadCommitted);
+        var cursor = new RecordCursor(
+            request,
+            query,
+            null,
+            topic,
+            partition,
+            (range.Start, range.End),
+            range.Start,
+            null
+        );
+        while (!cursor.IsDone)
+        {
+            if (cursor.HasRecord)
+                yield return cursor.Take();
+            else
+                await cursor.AdvanceAsync(WholeRecordsFetchBytes);
+        }
+    }
 
     internal StoredRecord Take() => _found.Dequeue();
 

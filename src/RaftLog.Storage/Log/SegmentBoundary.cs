@@ -24,9 +24,6 @@ public readonly record struct SegmentBoundary(
     /// </summary>
     public long NewestTimeMs { get; init; } = -1;
 
-    /// <inheritdoc cref="Segment.LastUntimedMs"/>
-    public long LastUntimedMs { get; init; } = -1;
-
     /// <summary>True if the segment starts with a snapshot, so the log may be trimmed to it.</summary>
     public bool HasSnapshot { get; init; }
 
@@ -52,7 +49,6 @@ public readonly record struct SegmentBoundary(
             )
             {
                 NewestTimeMs = segment.NewestTimeMs(nextCreatedMs),
-                LastUntimedMs = segment.LastUntimedMs,
                 HasSnapshot = segment.HasSnapshot,
                 CreatedTimeMs = segment.CreatedTimeMs,
                 IsRewritten = segment.IsRewritten,

@@ -203,7 +203,7 @@ public class TopicTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task Trim_by_time_keeps_a_new_record_without_a_timestamp()
+    public async Task Trim_by_time_deletes_no_record_of_unknown_age()
     {
         await using var open = await LiveCluster.StartAsync(1, allowsEveryoneIfNoAcl: true);
         var scene = new CliScenario(open);
@@ -211,7 +211,7 @@ public class TopicTests(LiveCluster live)
         using var client = await RawClient.ConnectAsync(open.Cluster[1].Server!.KafkaEndpoints[0]);
         await client.ProduceAsync(scene.Orders, new RecordBatchBuilder().Append(-1, default, "new"u8).ToArray());
 
-        await scene.DoAsync("topic trim orders --before -7d --yes");
+        (await scene.RunAsync("topic trim orders --before -7d --yes")).Fails(ExitCode.Conflict, "has no timestamp");
 
         Assert.Equal(["new"], (await scene.DoAsync("consume orders --until end")).Lines);
     }

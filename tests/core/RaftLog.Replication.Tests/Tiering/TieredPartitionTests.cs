@@ -119,18 +119,6 @@ public class TieredPartitionTests
     }
 
     [Fact]
-    public void A_timestamp_search_finds_evicted_records_without_timestamps_by_their_append_time()
-    {
-        using var broker = new TieredBroker().Open();
-        broker.Produce(100, static _ => -1);
-        broker.Pass(5);
-        var tiering = broker.Partition.Tiering;
-
-        Assert.Equal(Offset.Zero, broker.Finish(tiering.FindByTimestampAsync(1))?.Offset);
-        Assert.Null(broker.Finish(tiering.FindByTimestampAsync(long.MaxValue)));
-    }
-
-    [Fact]
     public void Timestamp_searches_find_evicted_records_and_ignore_trimmed_ones()
     {
         using var broker = new TieredBroker().Open();

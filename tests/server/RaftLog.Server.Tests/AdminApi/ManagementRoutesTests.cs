@@ -71,23 +71,14 @@ public sealed class ManagementRoutesTests(SharedCluster cluster)
     }
 
     [Fact]
-    public async Task A_trim_by_time_ages_a_record_without_a_timestamp_from_its_append()
+    public async Task A_trim_by_time_keeps_records_without_a_timestamp()
     {
         await cluster.CreateAsync("m-untimed");
-        var (now, hour) = (DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), 3_600_000);
-        foreach (var timestamp in (long[])[now - (2 * hour), -1, now])
-            await cluster.ProduceAsync(
-                "m-untimed",
-                0,
-                new RecordBatchBuilder().Append(timestamp, default, "v"u8).ToArray()
-            );
+        await cluster.ProduceAsync("m-untimed", 0, new RecordBatchBuilder().Append(-1, default, "new"u8).ToArray());
 
-        Assert.Equal((1, 2), (await TrimAsync(now - hour), await TrimAsync(now + hour)));
+        var reply = await Api.SettledAsync("topics/m-untimed/trim", """{"before":"time","value":1000}""");
 
-        async Task<long> TrimAsync(long time) =>
-            (await Api.PostAsync<TrimEffect>("topics/m-untimed/trim", $$"""{"before":"time","value":{{time}} }"""))
-                .Partitions[0]
-                .Deleted;
+        reply.AssertProblem(409, "has no timestamp");
     }
 
     [Fact]

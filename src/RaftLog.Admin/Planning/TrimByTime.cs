@@ -1,0 +1,49 @@
+using RaftLog.Admin.Models;
+
+namespace RaftLog.Admin.Planning;
+
+/// <summary>
+/// A lookup by time passes over records without a timestamp, however new they are. So a trim by time is rejected if the
+/// last record that it would delete has none.
+/// </summary>
+internal static class TrimByTime
+{
+    internal const string Remedy = "Trim by offset, or let retention.ms delete the records by their append time.";
+
+    /// <summary>The offsets before a cut in which to look for a record, among markers and gaps.</summary>
+    private const int CheckedOffsets = 16;
+
+    /// <param name="cuts">The planned trim.</param>
+    /// <param name="readLastTimestamps">
+    /// Returns the timestamp of the last record in each range that has one; null if the records cannot be read.
+    /// </param>
+    /// <param name="findOffsets">Looks a time up in the partitions. It may return -1 instead of the end.</param>
+    /// <returns>The reason to reject the trim, or null.</returns>
+    internal static async Task<string?> FindProblemAsync(
+        IEnumerable<TrimmedPartition> cuts,
+        Func<Dictionary<int, LogRange>, Task<Dictionary<int, long>?>> readLastTimestamps,
+        Func<long, Task<IReadOnlyDictionary<int, long>>> findOffsets
+    )
+    {
+        var ranges = cuts.Where(static cut => cut.Deleted > 0)
+            .ToDictionary(
+                static cut => cut.Partition,
+                static cut => new LogRange(
+                    Math.Max(cut.StartOffset.Value, cut.NewStartOffset.Value - CheckedOffsets),
+                    cut.NewStartOffset.Value
+                )
+            );
+        if (ranges.Count == 0)
+            return null;
+
+        // A trim needs no Read ACL. Without it, a lookup still shows a range in which no record has a timestamp.
+        var untimed = await readLastTimestamps(ranges) is { } last
+            ? last.Where(static each => each.Value < 0)
+            : (await findOffsets(0)).Where(first =>
+                ranges.TryGetValue(first.Key, out var range) && (first.Value < 0 || first.Value >= range.End)
+            );
+        return untimed.Min(static each => (int?)each.Key) is { } partition
+            ? $"The newest record to delete in partition {partition} has no timestamp, so its age is unknown."
+            : null;
+    }
+}
