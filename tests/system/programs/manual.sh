@@ -54,7 +54,7 @@ require "the brokers start" start_nodes 1 2 3
 check "a topic has records on broker 1" fill
 check "authentication.md" follow security/authentication.md user
 check "acls.md" follow security/acls.md acl
-check "only the consumer's ACLs remain" soon gives '[.items[].principal] | unique == ["User:billing"]' acl list
+check "the producer's ACLs are gone" soon gives '[.items[].principal] | unique == ["Group:finance", "User:billing"]' acl list
 check "quotas.md" follow security/quotas.md quota
 check "upgrading.md" follow upgrading.md "cluster features"
 check "maintenance.md" restart_all
