@@ -10,8 +10,8 @@ internal static class TrimByTime
 {
     internal const string Remedy = "Trim by offset, or let retention.ms delete the records by their append time.";
 
-    /// <summary>The offsets before a cut in which to look for a record, among markers and gaps.</summary>
-    private const int CheckedOffsets = 16;
+    /// <summary>The factor by which the search before a cut widens while it finds only markers and gaps.</summary>
+    private const int SearchGrowth = 16;
 
     /// <param name="cuts">The planned trim.</param>
     /// <param name="readLastTimestamps">
@@ -28,16 +28,13 @@ internal static class TrimByTime
         var ranges = cuts.Where(static cut => cut.Deleted > 0)
             .ToDictionary(
                 static cut => cut.Partition,
-                static cut => new LogRange(
-                    Math.Max(cut.StartOffset.Value, cut.NewStartOffset.Value - CheckedOffsets),
-                    cut.NewStartOffset.Value
-                )
+                static cut => new LogRange(cut.StartOffset.Value, cut.NewStartOffset.Value)
             );
         if (ranges.Count == 0)
             return null;
 
         // A trim needs no Read ACL. Without it, a lookup still shows a range in which no record has a timestamp.
-        var untimed = await readLastTimestamps(ranges) is { } last
+        var untimed = await SearchBackwardsAsync(ranges, readLastTimestamps) is { } last
             ? last.Where(static each => each.Value < 0)
             : (await findOffsets(0)).Where(first =>
                 ranges.TryGetValue(first.Key, out var range) && (first.Value < 0 || first.Value >= range.End)
@@ -45,5 +42,29 @@ internal static class TrimByTime
         return untimed.Min(static each => (int?)each.Key) is { } partition
             ? $"The newest record to delete in partition {partition} has no timestamp, so its age is unknown."
             : null;
+    }
+
+    private static async Task<Dictionary<int, long>?> SearchBackwardsAsync(
+        Dictionary<int, LogRange> ranges,
+        Func<Dictionary<int, LogRange>, Task<Dictionary<int, long>?>> readLastTimestamps
+    )
+    {
+        Dictionary<int, long> last = [];
+        for (long width = SearchGrowth; ranges.Count > 0; width *= SearchGrowth)
+        {
+            var tails = ranges.ToDictionary(
+                static each => each.Key,
+                each => new LogRange(Math.Max(each.Value.Start, each.Value.End - width), each.Value.End)
+            );
+            if (await readLastTimestamps(tails) is not { } found)
+                return null;
+            foreach (var (partition, timestamp) in found)
+                last[partition] = timestamp;
+            ranges = ranges
+                .Where(each => !found.ContainsKey(each.Key) && each.Value.Start < tails[each.Key].Start)
+                .ToDictionary(static each => each.Key, each => new LogRange(each.Value.Start, tails[each.Key].Start));
+        }
+
+        return last;
     }
 }

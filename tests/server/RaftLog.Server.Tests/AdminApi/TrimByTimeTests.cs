@@ -18,4 +18,21 @@ public sealed class TrimByTimeTests
 
         Assert.Equal(isRejected, problem is not null);
     }
+
+    [Theory]
+    [InlineData(-1, true)]
+    [InlineData(1000, false)]
+    public async Task The_last_record_is_found_behind_any_gap(long timestamp, bool isRejected)
+    {
+        var problem = await TrimByTime.FindProblemAsync(
+            [new LogRange(0, 200_000).TrimBefore(partition: 0, offset: 100_000)],
+            ranges =>
+                Task.FromResult<Dictionary<int, long>?>(
+                    ranges[0] is { Start: <= 3, End: > 3 } ? new() { [0] = timestamp } : []
+                ),
+            static _ => throw new InvalidOperationException("The records are readable.")
+        );
+
+        Assert.Equal(isRejected, problem is not null);
+    }
 }
