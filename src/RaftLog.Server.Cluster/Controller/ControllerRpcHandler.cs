@@ -33,8 +33,15 @@ internal sealed class ControllerRpcHandler(
     ILogger logger
 )
 {
+    private Guid? _rollbackId;
+
     /// <summary>This broker's <c>cluster.holdFormatLevel</c>. Other brokers report theirs in heartbeats.</summary>
     internal bool HoldsFormatLevel { get; init; }
+
+    /// <summary>True if this broker's data directory was rolled back, until it has registered.</summary>
+    internal required Func<bool> WasRolledBack { get; init; }
+
+    internal required TimeProvider Calendar { get; init; }
 
     internal void Register(PeerCallDispatcher dispatcher)
     {
@@ -139,6 +146,8 @@ internal sealed class ControllerRpcHandler(
         }
 
         sessions?.Registering(broker.Id);
+        if (WasRolledBack())
+            await decider.DecideAsync(m => RecordRollback(m.Image), cancellationToken);
         var result = await decider.DecideRegistrationAsync(
             m => m.DecideRegisterBroker(broker with { IsFenced = StartsFenced(m.Image, broker) }),
             cancellationToken
@@ -157,6 +166,15 @@ internal sealed class ControllerRpcHandler(
         ControllerLog.BrokerRegistered(logger, broker.Id.Value, broker.NodeUuid.ToKafkaString());
         return ResultCodec.Encode(result);
     }
+
+    /// <summary>
+    /// After a rollback of the whole cluster, a controller that was rolled back accepts the first registration. So the
+    /// record precedes every broker's start, even if that controller then fails. Runs on the controller's pump.
+    /// </summary>
+    private Decision<bool> RecordRollback(MetadataImage image) =>
+        (_rollbackId ??= random.NewGuid()) == image.RecoveryId
+            ? new([], false)
+            : BackupDecisions.RecordRollback(image, _rollbackId.Value, Calendar.GetUtcNow().ToUnixTimeMilliseconds());
 
     /// <summary>Raises the format level once every broker supports a higher level, unless a broker holds it.</summary>
     private async Task RaiseFormatLevelAsync(CancellationToken cancellationToken)

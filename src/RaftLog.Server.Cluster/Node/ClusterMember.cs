@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
-using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
@@ -182,8 +181,6 @@ internal sealed class ClusterMember : IAsyncDisposable
         await _registration.RegisterAsync(Self(endpoints, peer), cancellationToken);
         await CatchUpAsync(cancellationToken);
         await _node.History.MarkJoinedAsync().WaitAsync(cancellationToken);
-        if (_node.WasRolledBack && Metadata.IsController)
-            await RecordRollbackAsync(cancellationToken);
         await Task.Run(_node.OnPartitionsOpened, cancellationToken);
         if (!_node.IsStandalone)
             _registration.StartHeartbeats(_stopping.Token);
@@ -196,23 +193,6 @@ internal sealed class ClusterMember : IAsyncDisposable
             _node.Host.Partitions.Count(),
             (long)_node.Time.GetElapsedTime(clock).TotalMilliseconds
         );
-    }
-
-    /// <summary>After a rollback of the whole cluster, the first controller is a broker that was rolled back.</summary>
-    private async Task RecordRollbackAsync(CancellationToken cancellationToken)
-    {
-        var (id, nowMs) = (_node.Random.NewGuid(), _node.Calendar.GetUtcNow().ToUnixTimeMilliseconds());
-        try
-        {
-            await Metadata.DecideAsync(
-                machine => BackupDecisions.RecordRollback(machine.Image, id, nowMs),
-                cancellationToken
-            );
-        }
-        catch (MetadataUnavailableException)
-        {
-            // Another broker has become the controller.
-        }
     }
 
     /// <summary>
@@ -405,6 +385,8 @@ internal sealed class ClusterMember : IAsyncDisposable
         )
         {
             HoldsFormatLevel = _node.Options.Cluster.HoldFormatLevel,
+            WasRolledBack = () => _node.WasRolledBack,
+            Calendar = _node.Calendar,
         }.Register(_node.Calls);
         if (brokerSessions is null)
             return null;

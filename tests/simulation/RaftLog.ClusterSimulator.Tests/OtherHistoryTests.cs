@@ -163,6 +163,28 @@ public sealed class OtherHistoryTests
         });
 
     [Fact]
+    public Task A_rollback_is_recorded_before_the_first_registration() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await ScenarioCluster.FormedAsync(3);
+            int[] all = [1, 2, 3];
+            cluster.Kill(all);
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(5));
+            Array.ForEach(all, cluster.MoveToNewDisk);
+            var before = Registrations();
+
+            _ = cluster.StartAllAsync(all);
+            while (Registrations() == before)
+                await CurrentWorld.DelayAsync(TimeSpan.FromMicroseconds(50));
+            cluster.Kill(all);
+
+            Assert.Contains(all, id => cluster.Inspect(id).Image.RecoveryId != Guid.Empty);
+
+            int Registrations() =>
+                cluster.Log.Lines.Count(static line => line.Contains(" registered with ", StringComparison.Ordinal));
+        });
+
+    [Fact]
     public Task A_learner_that_runs_through_a_rollback_stops_with_its_log_intact() =>
         SimulateAsync(async () =>
         {
