@@ -93,9 +93,11 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
             $"{problems[0].Topic}-{problems[0].Partition}: {problems[0].Problem}",
             problems[0].Lost is [_, ..]
                 ? $"Check tiering.url, and put the objects back from a version or copy of the bucket. Only if no copy exists, give them up: raftlog topic skip-lost {problems[0].Topic}"
-                : remedy
-                    ?? $"Repeat this command when the cause is gone, or add --accept {problems[0].Topic}-{problems[0].Partition}."
+                : remedy ?? RepeatOrAccept(problems[0])
         );
+
+    internal static string RepeatOrAccept(BackupProblem problem) =>
+        $"Repeat this command when the cause is gone, or add --accept {problem.Topic}-{problem.Partition}.";
 
     /// <summary>Returns the problems that the operator has not accepted, and warns of the others.</summary>
     internal List<BackupProblem> ExceptAccepted(IEnumerable<BackupProblem> problems, string[] accepted)

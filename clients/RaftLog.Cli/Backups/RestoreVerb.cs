@@ -53,8 +53,8 @@ internal abstract class RestoreVerb : Verb
                 $"The restore would be rejected, because of {DisplayFormat.Count(unaccepted.Count, "partition")}.",
                 unaccepted,
                 replaces
-                    ? " With --replace, that deletes the only copy of any records that the backup lacks. To keep them, use --as NEW instead."
-                    : ""
+                    ? $"{BackupApi.RepeatOrAccept(unaccepted[0])} With --replace, that deletes the only copy of any records that the backup lacks. To keep them, use --as NEW instead."
+                    : null
             );
     }
 
