@@ -14,7 +14,7 @@ internal static class ImplicitCommit
     /// <summary>Outside a transaction, a savepoint ends with its statement.</summary>
     private const string Probe = "SAVEPOINT raftlog_probe; RELEASE SAVEPOINT raftlog_probe";
 
-    /// <summary>Starts the session's transaction again if it has ended. The context's commit then applies to it.</summary>
+    /// <summary>Restarts the session's transaction if it has ended, so that the context's commit applies.</summary>
     /// <param name="context">The context.</param>
     /// <param name="isAsync">False to complete synchronously.</param>
     /// <param name="ct">Cancels the statements.</param>

@@ -26,7 +26,7 @@ internal sealed class EntityValues(EntityEntry entry)
 
     /// <summary>Compares the values with later ones, except for versions.</summary>
     /// <param name="later">The same entity.</param>
-    /// <param name="allowsStamps">True to accept a time that has advanced with the clock, as an audit stamp does.</param>
+    /// <param name="allowsStamps">True to accept a time that has advanced with the clock, like an audit stamp.</param>
     /// <param name="isGenerated">Selects the properties that a save in between has set; null for none.</param>
     internal bool Differ(EntityEntry later, bool allowsStamps, Predicate<IProperty>? isGenerated = null)
     {

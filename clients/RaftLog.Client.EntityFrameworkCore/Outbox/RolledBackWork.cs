@@ -70,7 +70,7 @@ internal sealed class RolledBackWork(DbContext context, TrackerGeneration genera
             || context.TrackedEntities().Intersect(work.Tracked.Entities, ReferenceEqualityComparer.Instance).Any()
         );
 
-    /// <summary>An empty repeat stores nothing, and is right if the earlier commit has only lost its response.</summary>
+    /// <summary>An empty repeat stores nothing, and is right if only the commit's response was lost.</summary>
     private string? FindProblem(TransactionWork work, bool isComplete) =>
         _earlier
             .Where(each => work.FirstRecord is not null || (work.HasEntities && each.FirstRecord is not null))

@@ -31,7 +31,7 @@ internal readonly record struct Write(IEntityType Type, EntityState State, IProp
             )
         );
 
-    /// <summary>An instance that replaces another, as a value object does, updates only the columns that differ.</summary>
+    /// <summary>An instance that replaces another, like a value object, updates only the changed columns.</summary>
     private static IEnumerable<Write> OfRow(List<EntityEntry> entries) =>
         entries is [{ State: EntityState.Deleted } replaced, { State: EntityState.Added } added]
             ? from each in added.Properties

@@ -137,7 +137,7 @@ internal sealed class CommitHistory
 
     private sealed class Commits
     {
-        /// <summary>The commits that may be lower than their predecessors. Compaction has removed the first one's.</summary>
+        /// <summary>The commits that may be lower than their predecessors. The first one's is compacted.</summary>
         private readonly List<Commit> _seeks = [];
 
         internal Commit? Last { get; private set; }
