@@ -280,7 +280,7 @@ internal sealed class SourceCluster : IAsyncDisposable
     /// Kafka 3 has one config for both limits, which by default accepts any timestamp. Since 3.6, it applies where the
     /// newer configs set no limit.
     /// </summary>
-    private static ImmutableArray<SourceConfig> WithTimestampLimits(ImmutableArray<SourceConfig> configs)
+    internal static ImmutableArray<SourceConfig> WithTimestampLimits(ImmutableArray<SourceConfig> configs)
     {
         var unlimited = $"{long.MaxValue}";
         var limit = configs.FirstOrDefault(

@@ -153,6 +153,7 @@ public class TopicTests(LiveCluster live)
     [InlineData("share.retention.policy=wait", "retention.bytes=2GiB", "a share group has not finished")]
     [InlineData("segment.bytes=64MiB", "retention.bytes=8MiB", "only whole segments")]
     [InlineData("cleanup.policy=delete", "max.compaction.lag.ms=1h", "does not include compact")]
+    [InlineData("cleanup.policy=delete", "message.timestamp.difference.max.ms=1h", "message.timestamp.after.max.ms")]
     [InlineData("remote.storage.enable=false", "local.retention.ms=1h", "remote.storage.enable is false")]
     public async Task A_limit_that_cannot_have_its_effect_is_set_with_a_warning(
         string other,

@@ -78,6 +78,9 @@ public class AccessConfigurationTests
         Assert.Contains(WarningsOf("security:\n  authorizer: observe"), static warning =>
             warning.EndsWith("not enforced", StringComparison.Ordinal)
         );
+        Assert.Contains(WarningsOf("security:\n  authorizer: acl\n  superUsers: ['Group:admins']"), static warning =>
+            warning.Contains("'Group:admins', which names a user", StringComparison.Ordinal)
+        );
 
         static IReadOnlyList<string> WarningsOf(string yaml) =>
             BrokerOptionsChecks.WarningsOf(Load.All(yaml, []).Options);
