@@ -1,3 +1,4 @@
+using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -97,6 +98,8 @@ public class OutboxPage : HostPage
 
     internal override async Task ArrangeAsync()
     {
+        // A pooled connection would still have the file of the previous snippet, which had the same relative path.
+        SqliteConnection.ClearAllPools();
         builder.Services.AddDbContext<Shop>(static o => o.UseSqlite("Data Source=shop.db"));
         var services = new ServiceCollection()
             .AddLogging()
