@@ -55,6 +55,11 @@ internal sealed class GssapiExchange(KerberosService service, Func<Func<SaslStep
         {
             return Fail(e.Reason);
         }
+        catch (IOException e)
+        {
+            // Clients give up after an authentication error, but this fault is the broker's.
+            return new SaslStep([], Failure: new SaslFailure(e.Message) { IsTemporary = true });
+        }
         catch (RegexMatchTimeoutException)
         {
             return Fail("sasl.kerberos.principalRules took too long for its principal");

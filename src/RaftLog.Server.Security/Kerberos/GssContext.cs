@@ -10,9 +10,10 @@ internal sealed unsafe class GssContext() : SafeHandleZeroOrMinusOneIsInvalid(ow
 
     /// <summary>Verifies the client's ticket, and returns the reply, if any. Blocks on the keytab.</summary>
     /// <remarks>The keytab is read each time, so a rotation takes effect at once.</remarks>
+    /// <exception cref="IOException">The keytab has no readable key of the service.</exception>
     internal byte[] Accept(string keytab, string service, ReadOnlySpan<byte> token)
     {
-        var credential = Gss.AcquireCredential(keytab, service);
+        var credential = OpenKeytab(keytab, service);
         try
         {
             fixed (byte* bytes = token)
@@ -75,4 +76,16 @@ internal sealed unsafe class GssContext() : SafeHandleZeroOrMinusOneIsInvalid(ow
     }
 
     protected override bool ReleaseHandle() => Gss.DeleteContext(out _, ref handle, 0) == Gss.Complete;
+
+    private static nint OpenKeytab(string keytab, string service)
+    {
+        try
+        {
+            return Gss.AcquireCredential(keytab, service);
+        }
+        catch (GssException e)
+        {
+            throw new IOException($"the keytab {keytab} has no readable key of {service}: {e.Message}", e);
+        }
+    }
 }

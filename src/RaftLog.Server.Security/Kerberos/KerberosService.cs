@@ -53,7 +53,9 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
             is not null
         )
             return;
-        var folder = Environment.GetEnvironmentVariable("KRB5RCACHEDIR") ?? "/var/tmp";
+        var folder = Environment.GetEnvironmentVariable("KRB5RCACHEDIR")
+            ?? Environment.GetEnvironmentVariable("TMPDIR")
+            ?? "/var/tmp";
         try
         {
             File.Create(Path.Combine(folder, $"raftlog-{Path.GetRandomFileName()}"), 1, FileOptions.DeleteOnClose)

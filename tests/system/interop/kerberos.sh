@@ -120,12 +120,21 @@ rotates() {
     KRB5CCNAME=$work/earlier.ticket raftlog topic list
 }
 check "a rotated keytab serves new and earlier tickets, without a restart" rotates
+has_empty_keytab() {
+  mv "$work/broker.keytab" "$work/good.keytab" && : >"$work/broker.keytab" &&
+    rejects NETWORK_EXCEPTION raftlog topic list && soon grep -q 'broker.keytab has no readable key' "$work/broker.log" &&
+    mv "$work/good.keytab" "$work/broker.keytab" && raftlog topic list
+}
+check "an empty keytab is logged, and clients get a retriable error" has_empty_keytab
 has_stale_keytab() { start_kerberos stale && rejects 'another key version' raftlog topic list; }
 check "a keytab without the current key is named as the cause" has_stale_keytab
 check "a keytab without the service's key stops the start" rejects 'kerberos.keytab: .* has no readable key of kafka/HOST' \
   timeout 30 "$broker" --config "$work/broker.yaml" --set listeners.0.sasl.kerberos.keytab="$work/anna.keytab" --set node.dataDir="$work/unused"
-check "a replay cache that cannot be written stops the start" rejects 'cannot write its replay cache' env KRB5RCACHEDIR="$work/missing" \
-  timeout 30 "$broker" --config "$work/broker.yaml" --set node.dataDir="$work/unused"
+needs_replay_cache() {
+  rejects 'cannot write its replay cache' env "$@" timeout 30 "$broker" --config "$work/broker.yaml" --set node.dataDir="$work/unused"
+}
+check "a replay cache that cannot be written stops the start" needs_replay_cache KRB5RCACHEDIR="$work/missing"
+check "also if it follows TMPDIR" needs_replay_cache -u KRB5RCACHEDIR TMPDIR="$work/missing"
 
 preload=$(faketime now printenv LD_PRELOAD)
 # ahead OFFSET: restarts the broker with its clock ahead.
