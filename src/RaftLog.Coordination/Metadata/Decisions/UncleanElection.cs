@@ -114,6 +114,9 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey,
         var survivor = new PartitionSurvivor(best.Replica, epoch, loss.SharedEnd, knownEnd) { Markers = loss.Outcomes };
         var branchId = NextBranchId(topic.BranchOf(partition.Index), epoch);
         var branch = topic.Fork(partition.Index, branchId, best.LastTerm, survivor.End);
+
+        // An empty log starts at 0 again, whatever an earlier restore has brought back.
+        branch = branch with { Start = Math.Min(branch.Start, best.End.Value) };
         if (survivor.End < best.End && !partition.LeaderEpoch.IsInOtherHistoryThan(best.LastTerm))
             branch = branch with { Tail = (best.LastTerm.Value, best.End.Value) };
         _chosen.Add(best.Group, (partition, survivor, best.LastIndex, branch));

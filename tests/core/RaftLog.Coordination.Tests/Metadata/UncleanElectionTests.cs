@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 
@@ -104,6 +105,22 @@ public class UncleanElectionTests
         Assert.Empty(all.Records);
         Assert.StartsWith("Only empty replicas", Assert.Single(all.Result).Message, StringComparison.Ordinal);
         Assert.Equal(ErrorCode.None, Elect(empty).Error);
+    }
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(120, 120)]
+    public void A_group_continues_within_the_elected_log_of_a_restored_partition(long end, long expected)
+    {
+        var controller = LedBy(2, ClusterFeatures.BranchLevel);
+        var topic = controller.Topic("t");
+        var restored = topic.BranchOf(0).Fork(Guid.AllBitsSet, sharedEnd: 0) with { Start = 100 };
+        controller.Run(new Decision<bool>([new BranchesRecord([(topic.GroupOf(0), restored)])], true));
+        var log = Log(4, end: end) with { Group = topic.GroupOf(0), Replica = controller.Identity(4) };
+
+        controller.Run(controller.Machine.DecideUncleanElection([("t", 0)], new([log], [])));
+
+        Assert.Equal(expected, controller.Topic("t").BranchOf(0).Resolve(restored.Id, position: 150));
     }
 
     [Fact]
@@ -296,13 +313,12 @@ public class UncleanElectionTests
             Voters = [.. Enumerable.Range(1, 5).Select(_controller.Identity)],
         };
 
-    private static Controller LedBy(int leader)
+    private static Controller LedBy(int leader, int level = ClusterFeatures.UncleanElectionLevel)
     {
-        const int Level = ClusterFeatures.UncleanElectionLevel;
-        var controller = new Controller(0, Level);
+        var controller = new Controller(0, level);
         for (var id = 1; id <= 5; id++)
             controller.Run(
-                controller.Machine.DecideRegisterBroker(Controller.Broker(id) with { FormatLevelMax = Level })
+                controller.Machine.DecideRegisterBroker(Controller.Broker(id) with { FormatLevelMax = level })
             );
         controller.Run(controller.Machine.DecideCreateTopics([controller.Assigned("t", [1, 2, 3, 4, 5])], false));
         controller.Report(leader, "t", 0, epoch: 3, [1, 2, 3, 4, 5]);
