@@ -15,7 +15,7 @@ internal sealed class RemoteReader(RemoteStorage storage, RaftGroupId group, Rem
 
     private readonly RemoteObjects _objects = new(storage, group, usesCache: true);
 
-    /// <summary>Leases batches from the block that holds <paramref name="from"/>; null if none fits.</summary>
+    /// <summary>Leases the next batches of one block, and passes over gaps; null if none fits.</summary>
     internal async Task<(BatchLease? Batches, AbortedHistory Aborted)> ReadAsync(
         Offset from,
         Offset end,
@@ -24,21 +24,33 @@ internal sealed class RemoteReader(RemoteStorage storage, RaftGroupId group, Rem
     )
     {
         storage.Cache.AdvanceTo(group, from);
-        var (row, footer, block) = await _objects.FindBlockAsync(catalog, boundary => boundary.Offset > from)
-            ?? throw new ObjectStoreException(
-                $"Offset {from} is neither on this broker nor in its catalog of objects."
-            );
-        var payload = await _objects.ReadBlockAsync(row, block, from);
-        var batches = new BatchLease();
-        var status = EncodedEntries.ReadBatches(payload, from, end, bytesMax, atLeastOne, batches);
-        payload.Release();
-        if (status != LogReadStatus.Hit)
-            return (null, footer.History);
+        while (true)
+        {
+            var (row, footer, block) = await _objects.FindBlockAsync(catalog, boundary => boundary.Offset > from)
+                ?? throw new ObjectStoreException(
+                    $"Offset {from} is neither on this broker nor in its catalog of objects."
+                );
+            var payload = await _objects.ReadBlockAsync(row, block, from);
+            var batches = new BatchLease();
+            var status = EncodedEntries.ReadBatches(payload, from, end, bytesMax, atLeastOne, batches);
+            payload.Release();
+            if (status != LogReadStatus.Hit)
+                return (null, footer.History);
 
-        // Read ahead only for a reader that got to the block's end, and not for one that looks at a few records.
-        if (batches.EndOffset >= block.End.Offset || batches.TotalBytes > block.Bytes / 2)
-            _ = ReadAheadAsync(block.End.Offset);
-        return (batches, footer.History);
+            // librdkafka fails after about ten consecutive responses that have only an empty batch.
+            var isEmpty = new RecordBatchHeader(batches.Batches[0].Span).RecordsCount == 0;
+            if (isEmpty && block.End.Offset < Offset.Min(end, catalog.End.Offset))
+            {
+                batches.Dispose();
+                from = block.End.Offset;
+                continue;
+            }
+
+            // Read ahead only for a reader that got to the block's end, and not for one that looks at a few records.
+            if (batches.EndOffset >= block.End.Offset || batches.TotalBytes > block.Bytes / 2)
+                _ = ReadAheadAsync(block.End.Offset);
+            return (batches, footer.History);
+        }
     }
 
     /// <summary>Reads the first entries of an index range, for a repair; null if no object has them.</summary>

@@ -1,3 +1,4 @@
+using RaftLog.Records;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Settings;
 using RaftLog.Replication.Tiering;
@@ -113,6 +114,20 @@ public class BackupCheckTests
             broker.ReadAll()
         );
         Assert.Null(broker.Partition.Tiering.Status.Problem);
+    }
+
+    [Fact]
+    public void One_read_passes_over_consecutive_skipped_objects()
+    {
+        using var broker = Evicted();
+        broker.DataKeys[..3].ForEach(key => broker.Store.Objects.TryRemove(key, out _));
+        Assert.NotNull(BackUp(broker));
+        var lost = broker.Partition.Tiering.LostOffsets;
+        Assert.Null(broker.Finish(broker.Partition.Tiering.BackUpAsync(new BackupCheck { Skipped = [.. lost] })));
+
+        using var batches = broker.Read(0).Batches!;
+
+        Assert.Equal(lost.Max(static each => each.End), new RecordBatchHeader(batches.Batches[0].Span).BaseOffset);
     }
 
     [Fact]
