@@ -87,6 +87,8 @@ internal sealed record RemoteObject
         return (page, content);
     }
 
+    internal static RemoteObject[] RowsOf(byte[] page) => RemoteFormat.Decode(RemoteKind.Page, page, ReadRows);
+
     /// <summary>Writes rows. An empty owner stands for the owner of the previous row.</summary>
     internal static void WriteRows(BinaryWriter writer, ImmutableArray<RemoteObject> rows)
     {

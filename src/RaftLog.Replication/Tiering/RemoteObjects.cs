@@ -18,9 +18,7 @@ internal sealed class RemoteObjects(RemoteStorage storage, RaftGroupId group, bo
 
     internal async Task<RemoteObject[]> ReadPageAsync(RemoteObject page)
     {
-        var rows = await ReadFooterAsync(page, static bytes =>
-            RemoteFormat.Decode(RemoteKind.Page, bytes, RemoteObject.ReadRows)
-        );
+        var rows = await ReadFooterAsync(page, RemoteObject.RowsOf);
         return page.Topic == Guid.Empty ? rows : Array.ConvertAll(rows, row => row.InheritedFrom(page.Topic));
     }
 

@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Tiering.Uploads;
 
@@ -15,6 +16,7 @@ namespace RaftLog.Replication.Tiering.Uploads;
 internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor)
 {
     private const int DeletesPerCycle = 64;
+    private const int PageBytesMax = 1 << 20;
 
     private readonly Queue<(string Key, BackupHistories Histories)> _deletable = new();
     private HashSet<string> _unlisted = [];
@@ -71,7 +73,7 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor)
         {
             // Objects of a later term may belong to a later leader. A retired folder has the terms of another history.
             var folder = RemoteKeys.Folder(backupId, leader.Partition.Id);
-            var keys =
+            var candidates =
                 from stored in await inventory.ListAsync(folder)
                 let key = folder + stored.Name
                 where
@@ -79,7 +81,14 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor)
                     && (term <= leader.Term || backupId != leader.BackupId)
                     && key != manifestKey
                     && !inventory.Listed.Contains(key)
-                select key;
+                select stored;
+            List<string> keys = [];
+            foreach (var stored in candidates)
+            {
+                if (leader.Settings.DeletesObjects || !await IsExpiringPageAsync(folder, stored))
+                    keys.Add(folder + stored.Name);
+            }
+
             unlisted.AddRange(
                 await HeldObjects.ExceptHeldAsync(leader.Storage, histories, backupId, leader.Partition.Id, keys)
             );
@@ -104,6 +113,30 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor)
         {
             if (!await HeldObjects.TryDeleteAsync(leader.Storage, due.Histories, due.Key))
                 _deletable.Clear();
+        }
+    }
+
+    /// <summary>
+    /// Retention replaces a page by its rows when it reaches the first one. A rollback brings back a catalog that finds
+    /// those rows only through the page, so the page stays until the last row has expired.
+    /// </summary>
+    private async Task<bool> IsExpiringPageAsync(string folder, StoredObject stored)
+    {
+        if (
+            !stored.Name.EndsWith(RemoteKeys.PageSuffix, StringComparison.Ordinal)
+            || RemoteKeys.NumberOf(stored.Name) > leader.LogStart.Value
+            || stored.Bytes is 0 or > PageBytesMax
+        )
+            return false;
+        try
+        {
+            var page = new byte[stored.Bytes];
+            await leader.Storage.Client.ReadAsync(folder + stored.Name, 0, page, RemoteFormat.IsIntact);
+            return RemoteObject.RowsOf(page)[^1].End.Offset > leader.LogStart;
+        }
+        catch (ObjectStoreException e) when (e.IsBadObject)
+        {
+            return false;
         }
     }
 

@@ -97,6 +97,25 @@ public class TieredPartitionTests
         Assert.EndsWith(".manifest", Assert.Single(broker.Store.Objects.Keys), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_catalog_from_before_retention_still_finds_every_unexpired_object()
+    {
+        using var broker = new TieredBroker().Open();
+        broker.Produce(200);
+        broker.Pass(40);
+        var old = broker.Partition.Tiering.Catalog;
+
+        for (var bytes = 70_000; bytes > 10_000; bytes -= 4000)
+        {
+            broker.Partition.Configure(TieredBroker.Evicting with { RetentionBytes = bytes });
+            broker.Pass(40);
+
+            var inventory = new ObjectInventory(broker.Storage, broker.Partition.Id);
+            var lost = broker.Finish(inventory.FindLostAsync(old.Rows, static _ => false));
+            Assert.All(lost, each => Assert.True(each.Row.End.Offset <= broker.Partition.Status.LogStartOffset));
+        }
+    }
+
     /// <summary>
     /// Each of the 30 records is uploaded and evicted alone, so the catalogs are larger than the records.
     /// </summary>
