@@ -212,15 +212,13 @@ internal sealed class OffsetBranches(GroupContext context)
             var moved = Moved(stored, topic, key.Partition);
 
             // A backup can be older than the offsets' retention.
-            var renewed = moved with { CommittedAtMs = Math.Max(moved.CommittedAtMs, nowMs) };
+            var renewed = moved.RenewedAt(nowMs);
             if (moved.Position != stored.Position)
                 context.Observer.OffsetMoved(groupId, new(key.Topic, key.Partition), stored.Position, moved.Position);
             yield return new(groupId, key.Topic, key.Partition, context.Fence.Apply(groupId, stored, renewed));
             if (stored.TopicId == topic.Id || !successors.Add(topic.Id))
                 continue;
-            foreach (
-                var added in ListNewPartitions(groupId, topic, stored with { CommittedAtMs = renewed.CommittedAtMs })
-            )
+            foreach (var added in ListNewPartitions(groupId, topic, stored.RenewedAt(nowMs)))
                 yield return added;
         }
     }

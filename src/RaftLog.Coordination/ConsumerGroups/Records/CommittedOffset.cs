@@ -10,7 +10,7 @@ namespace RaftLog.Coordination.ConsumerGroups.Records;
 /// </param>
 /// <param name="TopicId">
 /// The topic id, which distinguishes a deleted topic from a recreated one. Empty if unknown: records written by Kafka
-/// before 4.1, and records with an expiry time, have no such field.
+/// before 4.1, and records with an expiry time from release 0.4, have no such field.
 /// </param>
 /// <param name="IsMirrored">True if a mirror has copied the offset, and no client has committed since.</param>
 public sealed record CommittedOffset(
@@ -32,12 +32,21 @@ public sealed record CommittedOffset(
     /// <summary>True while a consumer may still have a position on the previous branch.</summary>
     internal bool IsFenced { get; init; }
 
-    /// <summary>Returns this offset on a branch. Kafka's format for an explicit expiry time cannot name one.</summary>
+    /// <summary>Returns this offset on a branch.</summary>
     public CommittedOffset On(Guid topicId, Guid branch) =>
         this with
         {
             TopicId = topicId,
             LaterBranch = branch == topicId ? Guid.Empty : branch,
-            ExpiresAtMs = -1,
         };
+
+    /// <summary>Returns this offset with its retention starting at a later time.</summary>
+    internal CommittedOffset RenewedAt(long nowMs) =>
+        nowMs <= CommittedAtMs
+            ? this
+            : this with
+            {
+                CommittedAtMs = nowMs,
+                ExpiresAtMs = ExpiresAtMs < 0 ? -1 : Math.Max(ExpiresAtMs, ExpiresAtMs + (nowMs - CommittedAtMs)),
+            };
 }

@@ -182,9 +182,9 @@ public static class GroupRecordCodec
         if (committed is null)
             return null;
         var version =
-            committed.ExpiresAtMs >= 0 ? OffsetWithExpiryVersion
-            : committed.TopicId == Guid.Empty ? OffsetWithoutTopicVersion
-            : OffsetVersion;
+            committed.TopicId != Guid.Empty ? OffsetVersion
+            : committed.ExpiresAtMs >= 0 ? OffsetWithExpiryVersion
+            : OffsetWithoutTopicVersion;
         var value = new OffsetCommitValue
         {
             Offset = committed.Position,
@@ -192,6 +192,7 @@ public static class GroupRecordCodec
             Metadata = committed.Metadata,
             CommitTimestamp = committed.CommittedAtMs,
             ExpireTimestamp = committed.ExpiresAtMs,
+            TaggedExpireTimestamp = committed.ExpiresAtMs,
             TopicId = committed.TopicId,
             IsMirrored = committed.IsMirrored,
             Branch = committed.LaterBranch,
@@ -254,7 +255,7 @@ public static class GroupRecordCodec
                     stored.LeaderEpoch,
                     stored.Metadata,
                     stored.CommitTimestamp,
-                    stored.ExpireTimestamp,
+                    Math.Max(stored.ExpireTimestamp, stored.TaggedExpireTimestamp),
                     stored.TopicId,
                     stored.IsMirrored
                 )

@@ -50,4 +50,8 @@ public sealed partial class OffsetCommitValue
     /// <summary>RaftLog's extension: true while a consumer may still have a position on the previous branch.</summary>
     [Field("4+", Tag = FieldAttribute.FirstExtensionTag + 2, Ignorable = true)]
     public partial bool IsFenced { get; set; }
+
+    /// <summary>RaftLog's extension: <see cref="ExpireTimestamp"/> in the version that has a topic id.</summary>
+    [Field("4+", Tag = FieldAttribute.FirstExtensionTag + 3, Default = -1, Ignorable = true)]
+    public partial long TaggedExpireTimestamp { get; set; }
 }

@@ -51,13 +51,23 @@ public sealed class RecordTests
     }
 
     [Fact]
-    public void An_offset_with_an_expiry_of_its_own_is_written_in_version_1()
+    public void An_offset_with_an_expiry_and_no_topic_id_is_written_in_version_1()
     {
         var (_, value) = GroupRecordCodec.Write(
             new OffsetRecord("g", "t", 0, new CommittedOffset(42, 7, "md", 1_700_000_000_000, 1_700_000_060_000))
         );
 
         Assert.Equal("0001" + "000000000000002a" + "00026d64" + "0000018bcfe56800" + "0000018bcfe65260", Hex(value));
+    }
+
+    [Fact]
+    public void An_offset_with_an_expiry_keeps_its_topic_id_and_branch()
+    {
+        var offset = new CommittedOffset(42, 7, "md", 1_700_000_000_000, 1_700_000_060_000).On(Topic, Guid.AllBitsSet);
+        var (key, value) = GroupRecordCodec.Write(new OffsetRecord("g", "t", 0, offset));
+
+        Assert.Equal(1_700_000_060_000, offset.ExpiresAtMs);
+        Assert.Equal(new OffsetRecord("g", "t", 0, offset), GroupRecordCodec.Read(key, value));
     }
 
     [Fact]
