@@ -195,6 +195,18 @@ internal sealed class GroupSeek : Verb
         var (to, shift) = (run.Get(_to), run.Get(_by));
         var targets = await (to ?? PositionSpec.End).ResolveOffsetsAsync(admin, topic, run.Get(_partitions), run.Token);
         var logs = await Partitions.ReadRangesAsync(admin, topic, run.Get(_partitions), run.Token);
+        if (
+            to is { IsTime: true }
+            && await UntimedRecords.FindAsync(
+                run,
+                topic,
+                [.. targets.Select(target => logs[target.Key].TrimBefore(target.Key, target.Value))]
+            )
+                is { } problem
+        )
+            run.Terminal.WriteInfo(
+                $"Warning: the group may skip new records of topic {topic}. {problem} Seek by offset."
+            );
         return from target in targets
             let name = new TopicPartition(topic, target.Key)
             let position = committed.GetValueOrDefault(name)

@@ -1,4 +1,3 @@
-using RaftLog.Admin.Models;
 using RaftLog.Admin.Planning;
 
 namespace RaftLog.Cli.Topics;
@@ -42,8 +41,13 @@ internal sealed class TopicTrim : Verb
         var found = await before.ResolveOffsetsAsync(admin, topic, run.Get(_partitions), run.Token);
         var cuts = found.Select(cut => logs.GetValueOrDefault(cut.Key).TrimBefore(cut.Key, cut.Value)).ToList();
         var offsets = cuts.ToDictionary(static cut => cut.Partition, static cut => cut.NewStartOffset.Value);
-        if (before.IsTime)
-            await RequireTimestampsAsync(run, topic, cuts);
+        if (before.IsTime && await UntimedRecords.FindAsync(run, topic, cuts) is { } problem)
+            throw new CliException(
+                ExitCode.Conflict,
+                $"Topic {topic} cannot be trimmed by time.",
+                problem,
+                TrimByTime.Remedy
+            );
         var rows = cuts.Select(static cut => new Row
         {
             { "partition", cut.Partition },
@@ -73,51 +77,5 @@ internal sealed class TopicTrim : Verb
             && cuts.Exists(static cut => cut is { Deleted: > 0, Kept: > 0 })
         )
             run.Terminal.WriteInfo("Disk space is freed only for segments whose records are all deleted.");
-    }
-
-    private static async Task RequireTimestampsAsync(Invocation run, string topic, List<TrimmedPartition> cuts)
-    {
-        var admin = await run.ConnectAdminAsync();
-        var problem = await TrimByTime.FindProblemAsync(
-            cuts,
-            ranges => ReadLastTimestampsAsync(run, topic, ranges),
-            async timeMs =>
-                await Partitions.FindOffsetsAsync(
-                    admin,
-                    topic,
-                    [.. cuts.Select(static cut => cut.Partition)],
-                    Position.AtTime(DateTimeOffset.FromUnixTimeMilliseconds(timeMs)),
-                    Isolation.ReadUncommitted,
-                    run.Token
-                )
-        );
-        if (problem is not null)
-            throw new CliException(
-                ExitCode.Conflict,
-                $"Topic {topic} cannot be trimmed by time.",
-                problem,
-                TrimByTime.Remedy
-            );
-    }
-
-    private static async Task<Dictionary<int, long>?> ReadLastTimestampsAsync(
-        Invocation run,
-        string topic,
-        Dictionary<int, LogRange> ranges
-    )
-    {
-        var from = Position.AtOffsets(ranges.ToDictionary(static each => each.Key, static each => each.Value.Start));
-        var until = Position.AtOffsets(ranges.ToDictionary(static each => each.Key, static each => each.Value.End));
-        await using var reader = (await run.ConnectAsync()).CreateReader(
-            topic,
-            new ReaderOptions<byte[], byte[]> { Isolation = Isolation.ReadUncommitted }
-        );
-        return await BestEffortQuery.RunAsync(run, "the last records to delete", async ct =>
-        {
-            Dictionary<int, long> last = [];
-            await foreach (var record in reader.ReadAsync(from, until, ct))
-                last[record.Partition] = record.Timestamp.ToUnixTimeMilliseconds();
-            return last;
-        });
     }
 }

@@ -40,7 +40,7 @@ internal static class TrimByTime
                 ranges.TryGetValue(first.Key, out var range) && (first.Value < 0 || first.Value >= range.End)
             );
         return untimed.Min(static each => (int?)each.Key) is { } partition
-            ? $"The newest record to delete in partition {partition} has no timestamp, so its age is unknown."
+            ? $"In partition {partition}, the last record before that position has no timestamp, so its age is unknown."
             : null;
     }
 

@@ -204,7 +204,7 @@ public class TopicTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task Trim_by_time_deletes_no_record_of_unknown_age()
+    public async Task A_record_of_unknown_age_stops_a_trim_by_time_and_a_seek_warns_of_it()
     {
         await using var open = await LiveCluster.StartAsync(1, allowsEveryoneIfNoAcl: true);
         var scene = new CliScenario(open);
@@ -213,7 +213,9 @@ public class TopicTests(LiveCluster live)
         await client.ProduceAsync(scene.Orders, new RecordBatchBuilder().Append(-1, default, "new"u8).ToArray());
 
         (await scene.RunAsync("topic trim orders --before -7d --yes")).Fails(ExitCode.Conflict, "has no timestamp");
+        var seek = await scene.DoAsync("group seek billing --topic orders --to -7d --dry-run");
 
+        Assert.Contains("has no timestamp", seek.Error, StringComparison.Ordinal);
         Assert.Equal(["new"], (await scene.DoAsync("consume orders --until end")).Lines);
     }
 
