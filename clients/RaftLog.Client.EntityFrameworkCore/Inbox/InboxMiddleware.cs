@@ -1,6 +1,7 @@
 using System.Data;
 using System.Data.Common;
 using System.Diagnostics.Metrics;
+using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.DependencyInjection;
 using RaftLog.Client.EntityFrameworkCore.Outbox;
 using RaftLog.Client.Hosting;
@@ -18,7 +19,9 @@ internal sealed class InboxMiddleware<TContext>(TContext context, InboxOptions o
 /// <param name="db">The context of the attempt's scope, which the handler shares.</param>
 /// <param name="options">The inbox's options.</param>
 /// <param name="time">Dates the marks.</param>
-internal abstract class InboxMiddleware(DbContext db, InboxOptions options, TimeProvider time) : IHandlerMiddleware
+internal abstract class InboxMiddleware(DbContext db, InboxOptions options, TimeProvider time)
+    : IHandlerMiddleware,
+        IDisposable
 {
     private static readonly Counter<long> Repeats = Instruments.Meter.CreateCounter<long>(
         "raftlog.client.inbox.repeats",
@@ -34,7 +37,13 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
     /// <summary>The ids that the marks have while the handler runs; empty if they keep their own.</summary>
     private List<Guid> _temporaryIds = [];
 
+    /// <summary>The source of the outbox ids that follow this attempt's mark.</summary>
+    private RecordIds? _ids;
+
     private bool _isInHandler;
+
+    /// <summary>True once the scope has ended. A pool may then have given the context to other code.</summary>
+    private volatile bool _isDisposed;
 
     /// <summary>A retry rule applies only to the handler's own statements.</summary>
     private FailureKind KindOfOutage => _isInHandler ? FailureKind.Output : FailureKind.Outage;
@@ -58,7 +67,7 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
         {
             await SingleAttempt.RunAsync(db, () => RunAsync(context, next, ct)).ConfigureAwait(false);
         }
-        catch (Exception e)
+        catch (Exception e) when (!_isDisposed)
         {
             context.HasConflict = Failure.HasCause(e, static cause =>
                 cause is DbUpdateConcurrencyException || (cause is DbException error && Providers.IsConflict(error))
@@ -75,6 +84,14 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
             db.ChangeTracker.Clear();
             throw;
         }
+    }
+
+    /// <summary>Precedes the context's disposal, also if a timeout has left the handler running.</summary>
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _ids?.DeriveFrom(null);
+        TransactionGuard.Instance.End(db);
     }
 
     /// <summary>A context's options may connect to its database, as for MySQL's server version.</summary>
@@ -131,7 +148,8 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
                     progress?.Committed(_expected, mark);
             }
             catch (Exception e)
-                when (!attempt.IsRolledBack
+                when (!_isDisposed
+                    && !attempt.IsRolledBack
                     && !ct.IsCancellationRequested
                     && db.Database.GetDbConnection().State is ConnectionState.Closed or ConnectionState.Broken
                     && !Failure.HasCause(e, Providers.IsUnwritableValue)
@@ -142,7 +160,8 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
             }
             finally
             {
-                TransactionGuard.Instance.End(db);
+                if (!_isDisposed)
+                    TransactionGuard.Instance.End(db);
             }
         }
     }
@@ -164,15 +183,16 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
             return null;
         }
 
-        var ids = marks.Count == 1 ? Interceptors.Find<OutboxInterceptor>(db)?.PendingOf(db).Ids : null;
-        ids?.DeriveFrom(first);
+        _ids = marks.Count == 1 ? Interceptors.Find<OutboxInterceptor>(db)?.PendingOf(db).Ids : null;
+        _ids?.DeriveFrom(first);
         try
         {
             return await CallAsync(context, next, marks, ct).ConfigureAwait(false) ? first : null;
         }
         finally
         {
-            ids?.DeriveFrom(null);
+            if (!_isDisposed)
+                _ids?.DeriveFrom(null);
         }
     }
 
@@ -187,6 +207,7 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
         _isInHandler = true;
         await next(ct).ConfigureAwait(false);
         _isInHandler = false;
+        ObjectDisposedException.ThrowIf(_isDisposed, db);
 
         // The record will return, or becomes a dead letter that can be redriven.
         if (context.Delivery?.Outcome is ShareOutcome.Released or ShareOutcome.Rejected)
@@ -198,10 +219,21 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
         await RequireMarkAsync(_temporaryIds is [var temporary, ..] ? temporary : marks[0], ct).ConfigureAwait(false);
 
         // The application's code also runs in and after the save.
-        await db.SaveChangesAsync(ct).ConfigureAwait(false);
+        await SaveAsync(ct).ConfigureAwait(false);
         await _table.ChangeIdsAsync(_temporaryIds, marks, ct).ConfigureAwait(false);
         await RequireMarkAsync(marks[0], ct).ConfigureAwait(false);
         return true;
+    }
+
+    /// <summary>Throws the failure of a save, even if an override of <c>SaveChangesAsync</c> has caught it.</summary>
+    private async Task SaveAsync(CancellationToken ct)
+    {
+        Exception? failure = null;
+        db.SaveChangesFailed += (_, e) => failure = e.Exception;
+        db.SavedChanges += (_, _) => failure = null;
+        await db.SaveChangesAsync(ct).ConfigureAwait(false);
+        if (failure is not null)
+            ExceptionDispatchInfo.Throw(failure);
     }
 
     /// <summary>

@@ -107,6 +107,42 @@ public class InboxTests
     }
 
     [Fact]
+    public async Task A_handler_that_outlives_its_scope_leaves_the_pooled_context_to_its_next_user()
+    {
+        await using var scene = await Scene.StartAsync();
+        await SendAsync(scene, "tea");
+        var (timeout, resume) = (new Abandoning(), new TaskCompletionSource());
+        var handling = new TaskCompletionSource<Shop>();
+        var host = await scene.StartInstanceAsync(add: b =>
+        {
+            b.Services.AddSingleton(timeout);
+            b.Services.AddSingleton<Func<Shop, Task>>(shop =>
+            {
+                handling.SetResult(shop);
+                return resume.Task;
+            });
+            b.AddMiddleware<Abandoning>().AddInbox<Shop>().AddHandler<Records, string, string>(Subscribe);
+        });
+        var used = await handling.Task;
+        timeout.Expiry.SetResult();
+        await Waiting.UntilAsync(async () => (await scene.Client.Admin.ListGroupOffsetsAsync("billing", Ct)).Count > 0);
+        List<AsyncServiceScope> scopes = [];
+        await Waiting.UntilAsync(() =>
+        {
+            scopes.Add(host.Services.CreateAsyncScope());
+            return scopes[^1].ServiceProvider.GetRequiredService<Shop>() == used;
+        });
+        used.Add(new Effect { Text = "request" });
+
+        resume.SetResult();
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => timeout.Call);
+
+        await used.SaveChangesAsync(Ct);
+        Assert.Equal(["request"], await scene.EffectsUntilAsync("request"));
+        scopes.ForEach(static each => each.Dispose());
+    }
+
+    [Fact]
     public async Task A_released_job_is_rolled_back_and_handled_again()
     {
         await using var scene = await Scene.StartAsync();
@@ -278,6 +314,24 @@ public class InboxTests
     }
 
     /// <summary>Fails the first attempt after its commit, as a lost response to the commit would.</summary>
+    /// <summary>A timeout that does not wait for the handler.</summary>
+    internal sealed class Abandoning : IHandlerMiddleware
+    {
+        internal TaskCompletionSource Expiry { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        internal Task Call { get; private set; } = Task.CompletedTask;
+
+        public async ValueTask InvokeAsync<TKey, TValue>(
+            HandlerContext<TKey, TValue> context,
+            Func<CancellationToken, ValueTask> next,
+            CancellationToken ct
+        )
+        {
+            Call = next(ct).AsTask();
+            await Expiry.Task;
+        }
+    }
+
     internal sealed class FailingAfterwards : IHandlerMiddleware
     {
         private int _count;
