@@ -31,7 +31,9 @@ internal sealed class CollectingInterceptor(OutboxInterceptor outbox) : SaveChan
         if (eventData.Context is not { } context)
             return result;
         var pending = outbox.PendingOf(context);
-        if (outbox.Options.OnSaving is { } hook)
+
+        // A multicast delegate would return only its last task.
+        foreach (var hook in Delegate.EnumerateInvocationList(outbox.Options.OnSaving))
             await hook(context, cancellationToken).ConfigureAwait(false);
 
         // This check needs the connection each time, which may be busy with a query while a record is added.
