@@ -34,8 +34,14 @@ internal sealed class RolledBackWork(DbContext context, TrackerGeneration genera
     }
 
     /// <summary>Returns the reason that a transaction must not commit, or null.</summary>
-    internal string? CheckCommit(object transaction) =>
-        Latest is { } work && transaction.Equals(work.Transaction) ? FindProblem(work, isComplete: true) : null;
+    internal string? CheckCommit(object transaction)
+    {
+        if (Latest is not { } work || !transaction.Equals(work.Transaction))
+            return null;
+        var problem = FindProblem(work, isComplete: true);
+        work.MayHaveCommitted = problem is null;
+        return problem;
+    }
 
     internal void Committed(object transaction)
     {
@@ -70,10 +76,13 @@ internal sealed class RolledBackWork(DbContext context, TrackerGeneration genera
             || context.TrackedEntities().Intersect(work.Tracked.Entities, ReferenceEqualityComparer.Instance).Any()
         );
 
-    /// <summary>An empty repeat stores nothing, and is right if only the commit's response was lost.</summary>
+    /// <summary>A repeat without entities is right if only the commit's response was lost.</summary>
     private string? FindProblem(TransactionWork work, bool isComplete) =>
         _earlier
-            .Where(each => work.FirstRecord is not null || (work.HasEntities && each.FirstRecord is not null))
+            .Where(each =>
+                work.FirstRecord is not null
+                || (each.FirstRecord is not null && (work.HasEntities || !each.MayHaveCommitted))
+            )
             .Where(each => work.Repeats(each) && IsRemembered(each))
             .Select(each => work.FindOmitted(each, isComplete))
             .FirstOrDefault(static each => each is not null)

@@ -17,6 +17,9 @@ internal sealed class TransactionWork(object transaction)
     /// <summary>True if its strategy's delegate may have committed another transaction first.</summary>
     internal bool FollowsCommit { get; init; }
 
+    /// <summary>False until an explicit transaction's commit has begun.</summary>
+    internal bool MayHaveCommitted { get; set; } = transaction is not Guid;
+
     internal bool HasEntities => _writes.Count > 0;
 
     internal PendingRecord? FirstRecord { get; private set; }

@@ -225,6 +225,23 @@ public class RepeatedEntityTests
             await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync(Ct));
         });
 
+    [Fact]
+    public Task A_retry_that_saves_nothing_does_not_commit_its_statements_alone() => RunAsync([], async (shop, _) =>
+        {
+            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            if (++_attempts == 1)
+            {
+                shop.Add(new Effect { Text = "shipped" });
+                await Faults.AddRecordAsync(shop, 1);
+            }
+
+            await shop.SaveChangesAsync(Ct);
+            if (_attempts == 1)
+                throw new TimeoutException();
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync(Ct));
+        });
+
     /// <param name="steps">Update, add the record, and save. The first attempt fails at the exclamation mark.</param>
     [Theory]
     [InlineData("urs!")]
