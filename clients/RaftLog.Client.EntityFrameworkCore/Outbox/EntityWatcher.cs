@@ -57,6 +57,7 @@ internal sealed class EntityWatcher(PendingRecords pending)
             && !IsChange(e.NewState)
             && !EntityHistory.Of(e.Entry.Entity).IsEmpty
             && !pending.IsWriting
+            && !(pending.IsInSave && e.OldState == EntityState.Deleted) // a soft delete
                 ? new(e.Entry)
                 : null;
 
