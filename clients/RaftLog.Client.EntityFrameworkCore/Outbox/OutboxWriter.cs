@@ -26,20 +26,17 @@ internal sealed class OutboxWriter(OutputSerializer serializer, Database databas
         async Task<Guid> AddAfterAsync(Task earlier)
         {
             await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            OutputRecord record;
+            try
+            {
+                record = await SerializeAsync().ConfigureAwait(false);
+            }
+            catch when (!pending.IsInSave)
+            {
+                pending.FailedAdds.OnFailed(topic, key);
+                throw;
+            }
 
-            // A record that can never be sent should fail its transaction, and not wait in the table.
-            ArgumentNullException.ThrowIfNull(topic);
-            if (
-                topic is "." or ".."
-                || topic.Length is 0 or > OutboxTable.TopicLengthMax
-                || !topic.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-')
-            )
-                throw new ArgumentException(
-                    $"'{topic}' is no topic name, which has 1 to {OutboxTable.TopicLengthMax} letters, digits, dots, underscores and hyphens.",
-                    nameof(topic)
-                );
-            ArgumentOutOfRangeException.ThrowIfNegative(options.Partition ?? 0, nameof(options));
-            var record = await serializer.SerializeAsync(topic, key, value, options, ct).ConfigureAwait(false);
             var partitioner = record.Options.Partitioner?.Kind
                 ?? (
                     options.Partition is not null
@@ -55,7 +52,25 @@ internal sealed class OutboxWriter(OutputSerializer serializer, Database databas
             var id = pending.Ids.Next(now, record);
             UnsavedRecordsMonitor.Watch(context, pending, database);
             pending.Add(new OutboxTable(context).Add(id, record, partitioner, now.ToUnixTimeMilliseconds()));
+            pending.FailedAdds.OnAdded(topic, key);
             return id;
+        }
+
+        Task<OutputRecord> SerializeAsync()
+        {
+            // A record that can never be sent should fail its transaction, and not wait in the table.
+            ArgumentNullException.ThrowIfNull(topic);
+            if (
+                topic is "." or ".."
+                || topic.Length is 0 or > OutboxTable.TopicLengthMax
+                || !topic.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-')
+            )
+                throw new ArgumentException(
+                    $"'{topic}' is no topic name, which has 1 to {OutboxTable.TopicLengthMax} letters, digits, dots, underscores and hyphens.",
+                    nameof(topic)
+                );
+            ArgumentOutOfRangeException.ThrowIfNegative(options.Partition ?? 0, nameof(options));
+            return serializer.SerializeAsync(topic, key, value, options, ct);
         }
     }
 }

@@ -61,6 +61,8 @@ internal sealed class PendingRecords(DbContext context)
 
     internal RecordIds Ids { get; } = new();
 
+    internal FailedAdds FailedAdds => field ??= new(context);
+
     internal Task LastAdd { get; set; } = Task.CompletedTask;
 
     /// <summary>True if a record was added since the relay was last signalled.</summary>
@@ -119,6 +121,7 @@ internal sealed class PendingRecords(DbContext context)
     {
         if (CurrentTransaction is TransactionInformation ambient)
             BeginTransaction(ambient);
+        FailedAdds.CheckSave();
         Prune();
         if (_records.Count > 0 && FindDoubt() is { } reason)
             throw InDoubt(reason);
@@ -312,6 +315,7 @@ internal sealed class PendingRecords(DbContext context)
     {
         Prune();
         _attempt = null;
+        FailedAdds.Clear();
         _missed.FindAll(static each => each.Loss == RecordLoss.Discarded).ForEach(static each => each.Settle());
         _records.ForEach(each => each.Confirm(CurrentTransaction));
     }
@@ -319,6 +323,7 @@ internal sealed class PendingRecords(DbContext context)
     internal void Discard()
     {
         Prune();
+        FailedAdds.Clear();
         _dropped.OnDiscard(hasUnsaved: _records.Count > 0);
         foreach (var record in _records)
         {
@@ -351,6 +356,7 @@ internal sealed class PendingRecords(DbContext context)
         _records.Clear();
         _saved.Clear();
         _dropped.Clear();
+        FailedAdds.Clear();
         (_attempt, _hasCollected, _missed) = (null, false, []);
         Work.Clear();
         return rows;
@@ -358,6 +364,11 @@ internal sealed class PendingRecords(DbContext context)
 
     private static bool IsCommitted(object? transaction) =>
         transaction is TransactionInformation { Status: TransactionStatus.Committed };
+
+    private static bool IsOfOuterScope(PendingRecord record, object current) =>
+        record.Transaction is TransactionInformation { Status: TransactionStatus.Active } scope
+        && current is TransactionInformation
+        && !scope.Equals(current);
 
     private static string? FindDifference(ChangeSet changes) =>
         !changes.HasValues ? "its save has failed, and the changes of that save are unknown"
@@ -503,6 +514,8 @@ internal sealed class PendingRecords(DbContext context)
             return "a retry of its execution strategy has added a record with the same key";
         if (_records.Exists(each => each.IsRolledBack || HasRolledBack(each.Transaction)))
             return "it was added or saved in a transaction that has rolled back";
+        if (CurrentTransaction is { } current && _records.Exists(each => IsOfOuterScope(each, current)))
+            return "it was added in another TransactionScope, which can still roll back";
         if (HasRolledBack(_attempt?.Transaction) && (CurrentTransaction is null || _attempt is { IsSave: false }))
             return "a transaction has rolled back since it was added";
         if (IsInSave || _attempt?.Changes is not { } changes)

@@ -77,6 +77,56 @@ public class FailedWorkTests
         });
 
     [Fact]
+    public Task An_inner_scope_does_not_store_the_record_of_an_outer_one() => RunAsync([], async shop =>
+        {
+            using var outer = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
+            await Faults.AddRecordAsync(shop, 1);
+
+            using (new TransactionScope(TransactionScopeOption.RequiresNew, TransactionScopeAsyncFlowOption.Enabled))
+                await AssertInDoubtAsync(shop);
+        });
+
+    [Theory]
+    [InlineData("add", new[] { "k:1" })]
+    [InlineData("withdraw", new string[0])]
+    [InlineData("keep", new string[0])]
+    public Task A_change_is_not_saved_without_the_record_that_could_not_be_added(string remedy, string[] published) =>
+        RunAsync(published, async shop =>
+        {
+            var effect = shop.Add(new Effect { Text = "measured" });
+            await Assert.ThrowsAnyAsync<Exception>(() =>
+                shop.AddRecordAsync("orders", "k", "1", new() { Partition = -1 }, Ct)
+            );
+
+            var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
+
+            Assert.Contains("AddRecordAsync has failed for topic orders", failure.Message, StringComparison.Ordinal);
+            if (remedy == "add")
+                await Faults.AddRecordAsync(shop, 1);
+            else if (remedy == "withdraw")
+                effect.State = EntityState.Detached;
+            else
+                shop.KeepRecords();
+            await shop.SaveChangesAsync(Ct);
+        });
+
+    [Fact]
+    public async Task Each_of_several_hooks_is_awaited()
+    {
+        await using var scene = await Scene.StartAsync();
+        var host = await scene.StartInstanceAsync(static o =>
+        {
+            o.OnSaving += static (_, _) => ValueTask.FromException(new FormatException());
+            o.OnSaving += static (_, _) => ValueTask.CompletedTask;
+        });
+        await using var scope = host.Services.CreateAsyncScope();
+
+        await Assert.ThrowsAsync<FormatException>(() =>
+            scope.ServiceProvider.GetRequiredService<Shop>().SaveChangesAsync(Ct)
+        );
+    }
+
+    [Fact]
     public Task A_scope_that_fails_after_a_record_was_added_puts_it_in_doubt() => RunAsync([], async shop =>
         {
             await Faults.AddRecordAsync(shop, 1);
