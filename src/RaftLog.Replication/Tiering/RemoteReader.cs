@@ -24,33 +24,28 @@ internal sealed class RemoteReader(RemoteStorage storage, RaftGroupId group, Rem
     )
     {
         storage.Cache.AdvanceTo(group, from);
-        while (true)
+        var read = await ReadBlockAsync(from, end, bytesMax, atLeastOne);
+
+        // librdkafka fails after about ten consecutive responses that have only an empty batch.
+        while (read.Batches is { } gap && IsGap(gap) && gap.EndOffset < Offset.Min(end, catalog.End.Offset))
         {
-            var (row, footer, block) = await _objects.FindBlockAsync(catalog, boundary => boundary.Offset > from)
-                ?? throw new ObjectStoreException(
-                    $"Offset {from} is neither on this broker nor in its catalog of objects."
-                );
-            var payload = await _objects.ReadBlockAsync(row, block, from);
-            var batches = new BatchLease();
-            var status = EncodedEntries.ReadBatches(payload, from, end, bytesMax, atLeastOne, batches);
-            payload.Release();
-            if (status != LogReadStatus.Hit)
-                return (null, footer.History);
-
-            // librdkafka fails after about ten consecutive responses that have only an empty batch.
-            var isEmpty = new RecordBatchHeader(batches.Batches[0].Span).RecordsCount == 0;
-            if (isEmpty && block.End.Offset < Offset.Min(end, catalog.End.Offset))
+            try
             {
-                batches.Dispose();
-                from = block.End.Offset;
-                continue;
+                if (await ReadBlockAsync(gap.EndOffset, end, bytesMax, atLeastOne) is not { Batches: not null } next)
+                    break;
+                gap.Dispose();
+                read = next;
             }
-
-            // Read ahead only for a reader that got to the block's end, and not for one that looks at a few records.
-            if (batches.EndOffset >= block.End.Offset || batches.TotalBytes > block.Bytes / 2)
-                _ = ReadAheadAsync(block.End.Offset);
-            return (batches, footer.History);
+            catch (ObjectStoreException)
+            {
+                // The consumer's next fetch reports the failure, at the offset that has it.
+                break;
+            }
         }
+
+        return read;
+
+        static bool IsGap(BatchLease batches) => new RecordBatchHeader(batches.Batches[0].Span).RecordsCount == 0;
     }
 
     /// <summary>Reads the first entries of an index range, for a repair; null if no object has them.</summary>
@@ -124,6 +119,30 @@ internal sealed class RemoteReader(RemoteStorage storage, RaftGroupId group, Rem
                     best = found;
             }
         }
+    }
+
+    private async Task<(BatchLease? Batches, AbortedHistory Aborted)> ReadBlockAsync(
+        Offset from,
+        Offset end,
+        int bytesMax,
+        bool atLeastOne
+    )
+    {
+        var (row, footer, block) = await _objects.FindBlockAsync(catalog, boundary => boundary.Offset > from)
+            ?? throw new ObjectStoreException(
+                $"Offset {from} is neither on this broker nor in its catalog of objects."
+            );
+        var payload = await _objects.ReadBlockAsync(row, block, from);
+        var batches = new BatchLease();
+        var status = EncodedEntries.ReadBatches(payload, from, end, bytesMax, atLeastOne, batches);
+        payload.Release();
+        if (status != LogReadStatus.Hit)
+            return (null, footer.History);
+
+        // Read ahead only for a reader that got to the block's end, and not for one that looks at a few records.
+        if (batches.EndOffset >= block.End.Offset || batches.TotalBytes > block.Bytes / 2)
+            _ = ReadAheadAsync(block.End.Offset);
+        return (batches, footer.History);
     }
 
     /// <summary>

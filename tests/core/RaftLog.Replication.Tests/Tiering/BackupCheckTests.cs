@@ -131,6 +131,23 @@ public class BackupCheckTests
     }
 
     [Fact]
+    public void A_corrupt_object_does_not_fail_the_read_of_the_gap_before_it()
+    {
+        using var broker = Evicted();
+        var keys = broker.DataKeys;
+        broker.Store.Objects.TryRemove(keys[0], out _);
+        Assert.NotNull(BackUp(broker));
+        var lost = Assert.Single(broker.Partition.Tiering.LostOffsets);
+        Assert.Null(broker.Finish(broker.Partition.Tiering.BackUpAsync(new BackupCheck { Skipped = [lost] })));
+        broker.Store.Objects[keys[1]][100] ^= 1;
+
+        using var gap = broker.Read(0).Batches;
+
+        Assert.Equal(lost.End, gap?.EndOffset);
+        Assert.Equal(ReadStatus.StorageError, broker.Read(lost.End.Value).Status);
+    }
+
+    [Fact]
     public void Skipping_a_partly_evicted_object_keeps_its_records_that_are_on_disk()
     {
         using var broker = new TieredBroker().Open();
