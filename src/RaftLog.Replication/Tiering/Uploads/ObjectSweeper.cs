@@ -82,10 +82,12 @@ internal sealed class ObjectSweeper(LeaderTerm leader, CatalogEditor editor)
                     && key != manifestKey
                     && !inventory.Listed.Contains(key)
                 select stored;
+            var keepsPages =
+                !leader.Settings.DeletesObjects && inventory.Origins.Contains((backupId, leader.Partition.Id.TopicId));
             List<string> keys = [];
             foreach (var stored in candidates)
             {
-                if (leader.Settings.DeletesObjects || !await IsExpiringPageAsync(folder, stored))
+                if (!keepsPages || !await IsExpiringPageAsync(folder, stored))
                     keys.Add(folder + stored.Name);
             }
 

@@ -85,6 +85,13 @@ internal sealed class Bucket(World world, RemoteStorageOptions options)
             ? (found.Key, new Listing(group, found.Content.Catalog.Rows, found.Content.LogStart))
             : null;
 
+    /// <summary>True for a partition's page that covers its log start. An older catalog may list it.</summary>
+    internal bool IsExpiringPage(string key, Listing listing) =>
+        key.StartsWith(RemoteKeys.Folder(FolderOf(key), listing.Group), StringComparison.Ordinal)
+        && _pages.GetValueOrDefault(key) is [var first, ..] rows
+        && first.Start.Offset <= listing.Start
+        && listing.Start < rows[^1].End.Offset;
+
     /// <summary>Enumerates the listed objects and pages, also those within a lost page.</summary>
     internal IEnumerable<(RemoteObject Row, string Key)> Walk(Listing listing, Offset? at = null)
     {

@@ -51,7 +51,7 @@ internal static class ObjectClaims
             var garbage = keys.Key.Kind switch
             {
                 _ when !folders.Contains(keys.Key.Folder) => keys,
-                "topics" => keys.Except(needed).Where(key => !MayHoldLostRecords(key)),
+                "topics" => keys.Except(needed).Where(key => !MayHoldLostRecords(key) && !IsExpiringPage(key)),
                 "metadata" or "history" => keys.Skip(RecentCopiesMax),
                 _ => [],
             };
@@ -60,6 +60,8 @@ internal static class ObjectClaims
         }
 
         return null;
+
+        bool IsExpiringPage(string key) => cluster.Catalogs.Any(listing => bucket.IsExpiringPage(key, listing));
 
         // An unreadable footer cannot show where its object ends, so the leader keeps the object's term (ADR 0035).
         bool MayHoldLostRecords(string key) =>
