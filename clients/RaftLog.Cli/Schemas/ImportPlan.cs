@@ -59,6 +59,14 @@ internal sealed class ImportPlan(RegistryContents source, RegistryContents targe
         }
     }
 
+    /// <summary>The target's config values that the source's replace.</summary>
+    internal IEnumerable<string> ReplacedConfigs =>
+        from config in source.Configs
+        from own in ConfigRequestOf(target.Configs.GetValueOrDefault(config.Key))
+        let value = ConfigRequestOf(config.Value)[own.Key]
+        where value is not null && !JsonNode.DeepEquals(value, own.Value)
+        select $"The {own.Key} of {ImportStep.NameOf(config.Key)} changes from {own.Value?.ToJsonString()} to {value.ToJsonString()}.";
+
     /// <summary>The config keys that are set in the source, and that RaftLog does not have.</summary>
     internal IEnumerable<string> DroppedConfigs =>
         from config in source.UnsupportedConfigs

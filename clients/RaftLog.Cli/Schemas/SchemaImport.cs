@@ -189,8 +189,12 @@ internal sealed class SchemaImport : Verb
             run.Terminal.WriteInfo($"Leaving out the config {config}, which RaftLog does not have.");
         foreach (var (key, archive) in plan.Imported.Archived)
             run.Terminal.WriteInfo(
-                $"The target keeps its own {key}. The source's id {archive.Version} is archived in subject {archive.Subject}."
+                $"The target's subject {key.Subject} has diverged, and keeps its own versions. The source's version {key.Version} with id {archive.Version} is archived in subject {archive.Subject}."
             );
+        foreach (var version in plan.Imported.KeptDeleted)
+            run.Terminal.WriteInfo($"{version} is soft-deleted in the target, and stays deleted.");
+        foreach (var change in plan.ReplacedConfigs)
+            run.Terminal.WriteInfo(change);
         foreach (var item in plan.Leftovers)
             run.Terminal.WriteInfo($"{item} is not in the source, and stays in the target.");
         foreach (var part in plan.Source.Unread)

@@ -281,6 +281,50 @@ public sealed class SchemaImportTests(LiveCluster live) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_diverged_subject_keeps_its_latest_version()
+    {
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+        await OnAsync(_source, "register b any.json");
+        await OnAsync(_source, "config b --compatibility none");
+        await OnAsync(_source, "register b new.json");
+        _shell.Write("own.avsc", "\"string\"");
+        var own = await RegisterAsync("own.avsc");
+
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+
+        Assert.Equal(own, (await OnAsync(_target, "get b -o json")).Item.GetProperty("id").GetInt32());
+        Assert.Equal("true", await Http.GetStringAsync($"{_target.SchemaRegistryUrl}/schemas/ids/4/schema", Cancel));
+    }
+
+    [Fact]
+    public async Task An_import_revives_no_version_and_names_the_levels_that_it_replaces()
+    {
+        await OnAsync(_source, "register later new.json");
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+        await OnAsync(_target, "delete later --yes");
+        await OnAsync(_target, "config --compatibility full");
+
+        var import = await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+
+        Assert.DoesNotContain("later", (await OnAsync(_target, "list")).Out, StringComparison.Ordinal);
+        Assert.Contains("subject later is soft-deleted in the target", import.Error, StringComparison.Ordinal);
+        Assert.Contains("changes from \"FULL\" to \"BACKWARD\"", import.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_version_that_the_source_has_deleted_stays_live_while_the_target_references_it()
+    {
+        await OnAsync(_source, "register shared order.avsc");
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+        await OnAsync(_target, "register own union.avsc --reference Order=shared:1");
+        await OnAsync(_source, "delete shared --yes");
+
+        await OnAsync(_target, $"import {_source.SchemaRegistryUrl}");
+
+        Assert.Contains("shared", (await OnAsync(_target, "list")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task All_problems_are_reported_before_anything_changes()
     {
         await RegisterAsync("new.json");
