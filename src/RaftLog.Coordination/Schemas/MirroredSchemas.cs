@@ -50,8 +50,8 @@ public static class MirroredSchemas
     }
 
     /// <summary>
-    /// Replaces a config, and soft-deletes the copied versions that the source has deleted permanently. The empty
-    /// subject stands for the whole registry.
+    /// Replaces a config, and soft-deletes the versions that the source lacks. A former primary can have such versions
+    /// of its own. The empty subject stands for the whole registry.
     /// </summary>
     /// <param name="image">The registry.</param>
     /// <param name="subject">The subject.</param>
@@ -71,7 +71,7 @@ public static class MirroredSchemas
             throw NotPermitted($"This cluster has its own subject '{subject}'.");
         var removed =
             from key in image.VersionsOf(subject)
-            where image.Find(key)?.Mirror == source && !versions.Contains(key.Version)
+            where (image.Find(key)?.Mirror ?? source) == source && !versions.Contains(key.Version)
             select new SchemaVersionRecord(key, new(image.IdOf(key), Deleted: true, source));
         var settings = config with { Mode = image.OwnSettings(subject).Mode };
         return new([.. removed, .. Store(image, subject, settings).Records], true);
@@ -110,7 +110,7 @@ public static class MirroredSchemas
         return removed is [var first, .. var others]
             ? throw new RegistryException(
                 RegistryError.SubjectNotSoftDeleted,
-                $"The source lacks copied versions or configs: {first}{(others.Count > 0 ? $", and {others.Count} more" : "")}."
+                $"The source lacks these versions or configs: {first}{(others.Count > 0 ? $", and {others.Count} more" : "")}."
             )
             : decision;
 

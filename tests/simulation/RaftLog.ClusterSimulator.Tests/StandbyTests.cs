@@ -89,6 +89,30 @@ public sealed class StandbyTests
         });
 
     [Fact]
+    public Task A_version_that_the_standby_had_before_the_mirror_is_reported() =>
+        SimulateAsync(async () =>
+        {
+            var (primary, standby) = await StartWithRegistryAsync();
+            foreach (var type in (string[])["int", "long"])
+            {
+                var body = $$"""{"schema":"\"{{type}}\""}""";
+                await EventuallyAsync(async () =>
+                    (await SendAsync(standby, new("POST", "/subjects/orders-value/versions", body)))?.Contains(
+                        "\"id\"",
+                        StringComparison.Ordinal
+                    ) == true
+                );
+            }
+
+            await RegisterAsync(primary, standby);
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(70));
+
+            Assert.Equal("[1,2]", await SendAsync(standby, new("GET", "/subjects/orders-value/versions")));
+            var mirrors = await standby.Operator.Api.GetAsync<MirrorList>("mirrors");
+            Assert.Contains(mirrors?.Items[0].Problems ?? [], static each => each.Code == "schemasOnlyHere");
+        });
+
+    [Fact]
     public Task The_mirror_creates_no_topic_in_an_empty_primary_that_awaits_its_restore() =>
         SimulateAsync(async () =>
         {
