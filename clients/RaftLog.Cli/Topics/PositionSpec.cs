@@ -38,6 +38,9 @@ internal sealed class PositionSpec
     /// </summary>
     internal bool IsAbsolute { get; private init; }
 
+    /// <summary>True if the position names an offset for each partition.</summary>
+    internal bool IsList { get; private init; }
+
     internal bool IsTime { get; private init; }
 
     /// <summary>Returns the offset that the position names, before it is clamped; null if it names none.</summary>
@@ -61,6 +64,7 @@ internal sealed class PositionSpec
             )
             {
                 IsAbsolute = true,
+                IsList = true,
             },
             ['-', .. var digits] when TryParseCount(digits, out var count) => new PositionSpec((_, end) => end - count),
             _ when TimeOf(text) is { } time => new PositionSpec(Position.AtTime(time)) { IsTime = true },

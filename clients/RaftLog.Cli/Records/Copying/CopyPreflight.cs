@@ -17,6 +17,8 @@ internal sealed class CopyPreflight(Invocation run, CopySide source, CopySide ta
         var admin = source.Client.Admin;
         var starts = await (from ?? PositionSpec.Start).ResolveOffsetsAsync(admin, source.Name, run.Token);
         var ends = await (until ?? PositionSpec.End).ResolveOffsetsAsync(admin, source.Name, run.Token);
+        if (checkpoint is null && from is { IsList: true })
+            RequireOffsets(from, starts);
         var next = ends.Keys.ToDictionary(
             static partition => partition,
             partition =>
@@ -53,19 +55,27 @@ internal sealed class CopyPreflight(Invocation run, CopySide source, CopySide ta
     /// <exception cref="CliException">Compaction may have removed tombstones in the range.</exception>
     internal async Task RequireTombstonesAsync(Dictionary<int, long> next)
     {
+        if (await source.FindDeleteRetentionAsync(run.Token) is not { } retention)
+            return;
+        var logs = await Partitions.ReadRangesAsync(target.Client.Admin, target.Name, run.Token);
+        if (logs.Values.All(static each => each.Start == each.End))
+            return;
+        var horizon = Position.AtTime(DateTimeOffset.UtcNow - retention);
+        var recent = await source.Client.Admin.ListOffsetsAsync(source.Name, horizon, run.Token);
+
+        // Compaction also removes recent records. A mirrored topic has the same offsets, and may still have them.
+        var recentInTarget =
+            source.Name == target.Name
+                ? await target.Client.Admin.ListOffsetsAsync(target.Name, horizon, run.Token)
+                : null;
+        bool FollowsRecentRecord(int partition) =>
+            recentInTarget?.TryGetValue(partition, out var offset) == true
+            && offset < Math.Min(next[partition], logs[partition].End);
         if (
-            await source.FindDeleteRetentionAsync(run.Token) is not { } retention
-            || (await Partitions.ReadRangesAsync(target.Client.Admin, target.Name, run.Token)).Values.All(static each =>
-                each.Start == each.End
+            recent.Any(each =>
+                each.Value > next.GetValueOrDefault(each.Key, long.MaxValue) && !FollowsRecentRecord(each.Key)
             )
         )
-            return;
-        var recent = await source.Client.Admin.ListOffsetsAsync(
-            source.Name,
-            Position.AtTime(DateTimeOffset.UtcNow - retention),
-            run.Token
-        );
-        if (recent.Any(each => each.Value > next.GetValueOrDefault(each.Key, long.MaxValue)))
             throw new CliException(
                 ExitCode.Conflict,
                 "Nothing was copied.",
@@ -79,22 +89,29 @@ internal sealed class CopyPreflight(Invocation run, CopySide source, CopySide ta
     /// records were written after the promotion.
     /// </summary>
     /// <exception cref="CliException">The copied records would supersede newer ones.</exception>
-    internal async Task RequireNoNewerValuesAsync(PositionSpec from, Dictionary<int, long> ends)
+    internal async Task CheckOwnRecordsAsync(PositionSpec from, Dictionary<int, long> ends)
     {
-        if (source.Name != target.Name || await target.FindDeleteRetentionAsync(run.Token) is null)
+        if (source.Name != target.Name || !from.IsAbsolute)
             return;
+        var isCompacted = await target.FindDeleteRetentionAsync(run.Token) is not null;
         foreach (var (partition, log) in await Partitions.ReadRangesAsync(target.Client.Admin, target.Name, run.Token))
         {
             if (
-                from.NamedOffsetIn(partition) is > 0 and var start
-                && start < Math.Min(log.End, ends.GetValueOrDefault(partition))
+                !ends.TryGetValue(partition, out var end)
+                || from.NamedOffsetIn(partition) is not (> 0 and var start)
+                || start >= Math.Min(log.End, end)
             )
+                continue;
+            if (isCompacted)
                 throw new CliException(
                     ExitCode.Conflict,
                     "Nothing was copied.",
                     $"{target.Name}-{partition} is compacted, and has its own records starting at offset {start}. The copied records would replace their values, and bring deleted keys back.",
                     "Copy into a new topic, and reconcile the keys from there. To append anyway, add --ignore-configs."
                 );
+            run.Terminal.WriteLines(
+                $"Warning: the target's {target.Name}-{partition} has its own records starting at offset {start}. Seeking a group to the end skips them too."
+            );
         }
     }
 
@@ -138,5 +155,20 @@ internal sealed class CopyPreflight(Invocation run, CopySide source, CopySide ta
             losses.Concat(configs.Warnings(hasExpiredRecords)).Select(static each => $"Warning: {each}")
         );
         return configs;
+    }
+
+    /// <summary>A list of offsets comes from this topic's past, so an offset beyond the end means another topic.</summary>
+    private void RequireOffsets(PositionSpec from, IReadOnlyDictionary<int, long> starts)
+    {
+        foreach (var (partition, start) in starts)
+        {
+            if (from.NamedOffsetIn(partition) is { } named && named > start)
+                throw new CliException(
+                    ExitCode.Conflict,
+                    "Nothing was copied.",
+                    $"{source.Name}-{partition} ends at offset {start}, before offset {named} of --from.",
+                    "Check the offsets. If the topic was deleted and created again, copy it without --from."
+                );
+        }
     }
 }

@@ -113,7 +113,7 @@ internal sealed class TopicCopy : Verb
         if (checkpoint is null && run.Has(_from) && !run.Get(_skipGaps))
             await preflight.RequireTombstonesAsync(next);
         if (checkpoint is null && run.Get(_from) is { } start && !run.Get(_ignoreConfigs))
-            await preflight.RequireNoNewerValuesAsync(start, ends);
+            await preflight.CheckOwnRecordsAsync(start, ends);
         var configs = await preflight.CompareConfigsAsync(next, ends, run.Get(_ignoreConfigs));
         if (run.IsDryRun)
         {

@@ -293,6 +293,26 @@ public class TopicCopyTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task The_way_back_names_the_records_that_only_the_old_cluster_has()
+    {
+        await using var old = await EmbeddedBroker.StartAsync(cancellationToken: Ct);
+        await using var promoted = await EmbeddedBroker.StartAsync(cancellationToken: Ct);
+        var shell = live.UnauthorizedUser();
+        await shell.DoAsync($"profile add old -b {old.BootstrapServers}");
+        foreach (var broker in new[] { old, promoted })
+        {
+            await shell.DoAsync($"topic create orders -p 1 -b {broker.BootstrapServers}");
+            await shell.DoAsync($"produce orders -b {broker.BootstrapServers}", "copied\nown\n");
+        }
+
+        var copy = $"topic copy orders orders -b {promoted.BootstrapServers} --to-profile old";
+
+        (await shell.RunAsync($"{copy} --from @0:3")).Fails(ExitCode.Conflict, "ends at offset 2, before offset 3");
+        var outcome = await shell.DoAsync($"{copy} --from @0:1");
+        Assert.Contains("own records starting at offset 1", outcome.Out + outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_file_that_is_no_checkpoint_is_left_alone_unless_it_is_empty()
     {
         var scene = await StartAsync();
