@@ -20,6 +20,7 @@ internal sealed class AwsCredentialSource
     private readonly HttpClient _http;
     private readonly ConditionalWeakTable<AWSCredentials, AWSCredentials> _replacements = [];
     private readonly AWSCredentials? _role;
+    private volatile Chain? _chain;
 
     internal AwsCredentialSource(AwsIdentity identity, HttpClient http)
     {
@@ -59,13 +60,38 @@ internal sealed class AwsCredentialSource
     private static string? Variable(string name) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
+    /// <summary>
+    /// The SDK does not notice that this file is replaced. The handle follows the links of a mounted secret.
+    /// </summary>
+    private static DateTime? ReadCredentialsFileTime()
+    {
+        var path = Variable("AWS_SHARED_CREDENTIALS_FILE")
+            ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".aws", "credentials");
+        if (!File.Exists(path))
+            return null;
+        try
+        {
+            using var file = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
+            return File.GetLastWriteTimeUtc(file);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The chain reports the file, if it needs it.
+            return null;
+        }
+    }
+
     private async Task<ImmutableCredentials> GetBaseAsync()
     {
         if (_identity.Keys?.Invoke() is var (accessKey, secretKey))
             return new ImmutableCredentials(accessKey, secretKey, token: null);
 
+        var (chain, writtenAt) = (_chain, ReadCredentialsFileTime());
+        if (chain is null || chain.WrittenAt != writtenAt)
+            _chain = chain = new(new(), writtenAt);
+
         // The chain returns the same instance until a profile changes.
-        var found = await DefaultAWSCredentialsIdentityResolver.GetCredentialsAsync();
+        var found = await chain.Resolver.ResolveIdentityAsync(null);
         return await _replacements.GetValue(found, Replace).GetCredentialsAsync();
     }
 
@@ -123,6 +149,9 @@ internal sealed class AwsCredentialSource
                 _http
             )
         );
+
+    /// <summary>The SDK's default chain, which caches what it has found, for one version of the credentials file.</summary>
+    private sealed record Chain(DefaultAWSCredentialsIdentityResolver Resolver, DateTime? WrittenAt);
 
     /// <summary>A role's temporary credentials, which the base class renews in the background.</summary>
     private sealed class RoleSession : RefreshingAWSCredentials

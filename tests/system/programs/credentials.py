@@ -197,6 +197,16 @@ def case_key_files_are_reloaded():
         b.uploads_as("new")
 
 
+def case_a_linked_credentials_file_is_reloaded():
+    profile = "[default]\naws_access_key_id = {}\naws_secret_access_key = secret\n".format
+    link = work / "linked-credentials"
+    link.symlink_to(write("credentials", profile("old")))
+    with Broker("s3", {"AWS_SHARED_CREDENTIALS_FILE": link}, ambientCredentials="true") as b:
+        b.uploads_as("old")
+        write("credentials", profile("new"))
+        b.uploads_as("new")
+
+
 def case_web_identity_is_renewed_with_the_current_token():
     Cloud.session_seconds = 120
     with Broker("s3", web_identity("first"), ambientCredentials="true") as b:
