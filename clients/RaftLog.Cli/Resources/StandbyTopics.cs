@@ -6,7 +6,7 @@ namespace RaftLog.Cli.Resources;
 
 /// <summary>
 /// Leaves to a mirror what it follows, so that one file fits a primary and its standby. Creating a topic before the
-/// mirror does would block its copy, and the brokers reject changes to a copy.
+/// mirror does would block its copy, the brokers reject changes to a copy, and a pruned copy is missing at a failover.
 /// </summary>
 internal sealed class StandbyTopics(Invocation run, ResourcePlan plan)
 {
@@ -17,8 +17,9 @@ internal sealed class StandbyTopics(Invocation run, ResourcePlan plan)
     )
     {
         wanted = new(wanted);
+        List<string> pruned = plan.Prunes ? [.. current.Keys.Except(wanted.Keys)] : [];
         if (
-            wanted.All(each => IsUnchanged(each.Value, current.GetValueOrDefault(each.Key)))
+            (pruned.Count == 0 && wanted.All(each => IsUnchanged(each.Value, current.GetValueOrDefault(each.Key))))
             || await TryListAsync() is not var (url, mirrors)
         )
             return wanted;
@@ -26,9 +27,16 @@ internal sealed class StandbyTopics(Invocation run, ResourcePlan plan)
         {
             var copies = mirror
                 .Topics.Where(static each => each.State < MirrorCondition.Promoting)
-                .Select(static each => each.Name);
+                .Select(static each => each.Name)
+                .ToList();
             foreach (var name in copies.Where(each => wanted.ContainsKey(each) && current.ContainsKey(each)))
                 wanted[name] = WithOwnConfigs(current[name], wanted[name]);
+            foreach (var name in pruned.Intersect(copies))
+            {
+                wanted[name] = current[name];
+                run.Terminal.WriteInfo($"Topic {name} is not pruned, because it is a copy from {mirror.Source}.");
+            }
+
             var selection = new MirrorImage(mirror.Source, mirror.ClusterId)
             {
                 Topics = [.. mirror.Settings.Topics ?? []],

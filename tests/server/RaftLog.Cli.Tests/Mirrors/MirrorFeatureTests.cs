@@ -82,6 +82,11 @@ public class MirrorFeatureTests
         await pair.AssertCopiedAsync("refunds");
         await pair.AtTarget.DoAsync("produce own", "writable\n");
 
+        pair.AtTarget.Write("own.yaml", "topics: { own: {} }");
+        var prune = await pair.AtTarget.DoAsync("cluster apply own.yaml --prune --yes");
+        Assert.Contains("Topic orders is not pruned", prune.Error, StringComparison.Ordinal);
+        await pair.AssertCopiedAsync("orders");
+
         await pair.Source.Cluster[1].CrashAsync();
         pair.AtTarget.Write("more.yaml", "topics: { invoices: {} }");
         (await pair.AtTarget.RunAsync("cluster apply more.yaml --yes")).Fails(
