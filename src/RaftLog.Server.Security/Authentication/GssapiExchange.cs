@@ -51,11 +51,11 @@ internal sealed class GssapiExchange(KerberosService service, Func<Func<SaslStep
                 ? new SaslStep([], _user) { HasNoToken = true }
                 : Fail("it chose a SASL security layer; use TLS instead");
         }
-        catch (GssException e)
+        catch (GssException e) when (!e.IsFileError)
         {
             return Fail(e.Reason);
         }
-        catch (IOException e)
+        catch (Exception e) when (e is IOException or GssException)
         {
             // Clients give up after an authentication error, but this fault is the broker's.
             return new SaslStep([], Failure: new SaslFailure(e.Message) { IsTemporary = true });

@@ -10,6 +10,12 @@ internal sealed class GssException(int code, string message) : Exception(message
 
     private const string WrongKeytab = "the broker's keytab lacks the key of its ticket";
 
+    /// <summary>
+    /// True if the broker cannot use a file, such as the replay cache. The code is then an errno: EPERM, ENOENT, EIO,
+    /// EACCES, ENOTDIR, EMFILE, ENOSPC, EROFS or EDQUOT.
+    /// </summary>
+    internal bool IsFileError => code is 1 or 2 or 5 or 13 or 20 or 24 or 28 or 30 or 122;
+
     /// <summary>The reason to reject the client, as a clause without client-supplied data.</summary>
     internal string Reason =>
         (code - FirstCode) switch

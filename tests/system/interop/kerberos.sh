@@ -126,6 +126,11 @@ has_empty_keytab() {
     mv "$work/good.keytab" "$work/broker.keytab" && raftlog topic list
 }
 check "an empty keytab is logged, and clients get a retriable error" has_empty_keytab
+loses_replay_cache() {
+  mkdir "$work/cache" && start_kerberos broker env KRB5RCACHEDIR="$work/cache" && rm -r "$work/cache" &&
+    rejects NETWORK_EXCEPTION raftlog topic list && mkdir "$work/cache" && raftlog topic list
+}
+check "a replay cache that fails later gives clients a retriable error" loses_replay_cache
 has_stale_keytab() { start_kerberos stale && rejects 'another key version' raftlog topic list; }
 check "a keytab without the current key is named as the cause" has_stale_keytab
 check "a keytab without the service's key stops the start" rejects 'kerberos.keytab: .* has no readable key of kafka/HOST' \
