@@ -165,7 +165,9 @@ class Broker:
             return caller in Cloud.uploaders
 
         self.wait_until(has_uploaded, f"an upload by {caller}")
-        assert "Object store request failed" not in self.log(), self.log()[-1500:]
+        # The mock keeps no object, so the store's probe fails too, before or after this point.
+        failures = [line for line in self.log().splitlines() if "Object store request failed" in line and "but does not return it" not in line]
+        assert not failures, failures
 
     def logs(self, text):
         self.wait_until(lambda: text in self.log(), f"'{text}' in the log")
