@@ -150,7 +150,7 @@ internal sealed class AwsCredentialSource
             )
         );
 
-    /// <summary>The SDK's default chain, which caches what it has found, for one version of the credentials file.</summary>
+    /// <summary>The SDK's default chain and its cache, for one version of the credentials file.</summary>
     private sealed record Chain(DefaultAWSCredentialsIdentityResolver Resolver, DateTime? WrittenAt);
 
     /// <summary>A role's temporary credentials, which the base class renews in the background.</summary>

@@ -157,7 +157,7 @@ internal sealed class CopyPreflight(Invocation run, CopySide source, CopySide ta
         return configs;
     }
 
-    /// <summary>A list of offsets comes from this topic's past, so an offset beyond the end means another topic.</summary>
+    /// <summary>A list of offsets is from the topic's past, so one beyond the end means another topic.</summary>
     private void RequireOffsets(PositionSpec from, IReadOnlyDictionary<int, long> starts)
     {
         foreach (var (partition, start) in starts)
