@@ -157,6 +157,9 @@ internal sealed class Checkpoints(string mirror, ICheckpointSource source, IChec
             return;
         }
 
+        // A position is stored only for a copy that follows the source. Its new leader may not know that yet.
+        var consumed = checkpoint.Positions.Groups.SelectMany(static each => each.Offsets.Keys).ToHashSet();
+
         // A transaction's offsets can be committed before its markers are written, so only stable records count.
         var outputs = new OutputProgress([
             .. from end in checkpoint.Ends.Known
@@ -164,7 +167,8 @@ internal sealed class Checkpoints(string mirror, ICheckpointSource source, IChec
             where IsAwaited(end.Key.Topic)
             where image.TopicsByName.GetValueOrDefault(end.Key.Topic)?.Mirror is not { PromotedAtMs: not 0 }
             let isCopied = end.Value == 0 || (!HasOtherHistory(copy) && copy.LastStableOffset?.Value >= end.Value)
-            select (end.Key.ToString(), isCopied ? checkpoint.ReadAtMs + 1 : 0),
+            let isReady = !consumed.Contains(end.Key) || copy.State == MirrorCondition.Copying || HasOtherHistory(copy)
+            select (end.Key.ToString(), isCopied && isReady ? checkpoint.ReadAtMs + 1 : 0),
         ]);
         _awaited = outputs.FindBehind(checkpoint.ReadAtMs);
         var awaited = checkpoint.Ends.Known.Keys.IntersectBy(_awaited, static each => each.ToString());

@@ -34,6 +34,22 @@ public sealed class CheckpointsTests
         Assert.False(clusters.HasPositions);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_checkpoint_waits_until_each_of_its_positions_can_be_stored(bool isCopying)
+    {
+        var clusters = new EmptyStandby(sourceEnd: 0)
+        {
+            Groups = [new("billing", true, new() { [new("results", 0)] = (0, "") })],
+            Copies = [new("results", 0, isCopying ? MirrorCondition.Copying : MirrorCondition.Starting)],
+        };
+
+        await new Checkpoints("primary", clusters, clusters).RunAsync(TestContext.Current.CancellationToken);
+
+        Assert.Equal(isCopying, clusters.HasPositions);
+    }
+
     /// <summary>A standby without topics, whose source has one partition.</summary>
     private sealed class EmptyStandby(long sourceEnd) : ICheckpointSource, ICheckpointTarget
     {
@@ -45,20 +61,25 @@ public sealed class CheckpointsTests
 
         internal bool HasLostRecords { get; init; }
 
+        internal List<SourceGroup> Groups { get; init; } = [];
+
+        internal List<MirrorPartition> Copies { get; init; } = [];
+
         internal bool HasPositions { get; private set; }
 
         public Task<Dictionary<TopicPartition, long>> ReadStartsAsync(List<TopicImage> topics, CancellationToken ct) =>
             Task.FromResult<Dictionary<TopicPartition, long>>([]);
 
         public Task<GroupSurvey> ReadPositionsAsync(List<TopicImage> topics, CancellationToken ct) =>
-            Task.FromResult(new GroupSurvey([], [], [], []));
+            Task.FromResult(new GroupSurvey([], Groups, [], []));
 
         public Task<SourceEnds> ReadEndsAsync(CancellationToken ct) =>
             Task.FromResult(new SourceEnds(new() { [new("results", 0)] = sourceEnd }, []));
 
         public Task<bool> StillHasAsync(SourceEnds ends, CancellationToken ct) => Task.FromResult(!HasLostRecords);
 
-        public Task<MirrorReports> GatherAsync(CancellationToken ct) => Task.FromResult(new MirrorReports([], []));
+        public Task<MirrorReports> GatherAsync(CancellationToken ct) =>
+            Task.FromResult(new MirrorReports([new(Copies, null)], []));
 
         public Task<List<MirrorProblem>> WritePositionsAsync(
             GroupSurvey survey,
