@@ -22,10 +22,7 @@ internal sealed class IdempotenceCheck(
     private RejectedBatches? _rejected;
     private long _leaderSince;
 
-    /// <summary>
-    /// True if another replica may have been leader since this replica was opened. Even a sole voter may just have
-    /// taken over in a reassignment.
-    /// </summary>
+    /// <summary>False if this replica has been the only voter since it was opened.</summary>
     private bool _hasHadOtherMembers = !node.IsLoneVoter();
 
     /// <summary>
@@ -132,12 +129,15 @@ internal sealed class IdempotenceCheck(
     /// </remarks>
     private bool IsAheadOfItsPredecessor(in ProducedBatch batch, bool isRepeated, long nowMs)
     {
-        if (!_hasHadOtherMembers || time.GetElapsedTime(_leaderSince) > RejectedBatches.Expiration)
+        // Only the first leader of a partition that has always had one replica knows every rejection. An unclean
+        // election reopens a replica as the only voter, while its clients stay connected.
+        var isFirstLeader = node.Term == FirstTerm;
+        if ((isFirstLeader && !_hasHadOtherMembers) || time.GetElapsedTime(_leaderSince) > RejectedBatches.Expiration)
             return false;
         if (producers.LastSequenceOf(batch.ProducerId, batch.ProducerEpoch, nowMs) is { } last)
             return RejectedBatches.IsAfter(batch.BaseSequence, ProducerTable.NextSequence(last));
         if (batch.BaseSequence == 0)
             return false;
-        return producers.IsKnown(batch.ProducerId, nowMs) || (!isRepeated && node.Term > FirstTerm);
+        return producers.IsKnown(batch.ProducerId, nowMs) || (!isRepeated && !isFirstLeader);
     }
 }

@@ -44,6 +44,21 @@ public sealed class NewLeaderTests
     }
 
     [Fact]
+    public void A_reopened_only_replica_also_waits_for_the_preceding_batch()
+    {
+        using var cluster = new ReplicationTestCluster();
+        cluster.Open(nodes: [1]);
+        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
+        cluster[1].Kill();
+        cluster[1].Start();
+        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 3000, "the leader again");
+
+        Assert.Equal(ProduceStatus.NotLeader, Produce(cluster, producer: 7, sequence: 1));
+        Assert.Equal(ProduceStatus.Ok, Produce(cluster, 7, 0));
+        Assert.Equal(ProduceStatus.Ok, Produce(cluster, 7, 1));
+    }
+
+    [Fact]
     public async Task A_producer_that_nobody_knows_begins_at_the_beginning_at_first_and_anywhere_later()
     {
         using var cluster = await MovedAsync();
