@@ -195,6 +195,9 @@ internal sealed partial class BackupModel
         _world.Count("delete topic", $"{cluster.Name} {topic.Name}");
         _deletedTopics.Add(topic.Id);
         Invariant.Check((await cluster.Admin.TryDeleteTopicAsync(topic.Name)).Error() == ErrorCode.None);
+
+        // A restore can bring the topic's id back, with the records of another history.
+        cluster.Ledgers = cluster.Ledgers.RemoveRange(topic.Partitions.Select(each => topic.GroupOf(each.Index)));
     }
 
     /// <summary>Returns the partitions that have a ledger, after reading those that a restore has created.</summary>
