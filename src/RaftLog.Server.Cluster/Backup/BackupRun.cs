@@ -14,9 +14,7 @@ internal sealed record BackupVerdict(string Id, MetadataImage Image, IReadOnlyLi
 /// </summary>
 internal sealed class BackupRun(IClusterMetadata cluster, IBackupPeers peers, TimeProvider time)
 {
-    /// <summary>
-    /// A backup is repeated for this long, to outlast elections and transactions that are about to end.
-    /// </summary>
+    /// <summary>A backup is repeated for this long, to outlast elections.</summary>
     private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RetryDelayMin = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromSeconds(2);

@@ -19,6 +19,9 @@ internal sealed class LeaderBackups(
     /// <summary>The time for which a call waits for its uploads. They continue afterwards.</summary>
     private static readonly TimeSpan UploadTimeout = TimeSpan.FromMinutes(2);
 
+    /// <summary>Outlasts a transaction with the clients' default timeout of a minute, and its abort.</summary>
+    private static readonly TimeSpan TransactionWait = TimeSpan.FromSeconds(75);
+
     /// <summary>The store's outage, or the failure of a replica's restore; null if there is none.</summary>
     internal string? Failure => storage.Client.Failure ?? restoring.Failures.FirstOrDefault()?.Problem;
 
@@ -72,6 +75,7 @@ internal sealed class LeaderBackups(
         {
             Id = order.CheckId,
             VerifiesChecksums = order.VerifiesChecksums,
+            TransactionWait = TransactionWait,
             Skipped =
             [
                 .. from range in order.Skipped ?? []

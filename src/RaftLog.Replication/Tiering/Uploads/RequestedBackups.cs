@@ -14,6 +14,8 @@ internal sealed class RequestedBackups(LeaderTerm leader, UploadScheduler upload
     /// <summary>Limits how often one request uploads a partition again to a store that corrupts every object.</summary>
     private const int RepairsMax = 2;
 
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly Lock _lock = new();
     private readonly List<Run> _runs = [];
 
@@ -25,7 +27,8 @@ internal sealed class RequestedBackups(LeaderTerm leader, UploadScheduler upload
             var run = check.Id == Guid.Empty ? null : _runs.Find(each => each.Check.Id == check.Id);
             if (run is null)
             {
-                run = new Run(check, leader.Settings.Uploads ? leader.Partition.Status.HighWatermark : Offset.Zero);
+                var end = leader.Settings.Uploads ? leader.Partition.Status.HighWatermark : Offset.Zero;
+                run = new Run(check, end, leader.Storage.Time.GetTimestamp());
                 _runs.Insert(0, run);
                 if (_runs.Count > RememberedMax)
                     _runs.RemoveAt(RememberedMax);
@@ -39,6 +42,7 @@ internal sealed class RequestedBackups(LeaderTerm leader, UploadScheduler upload
     private async Task<string?> AttemptAsync(Run run)
     {
         await Task.Yield();
+        await AwaitTransactionsAsync(run);
         for (var isFirst = true; ; isFirst = false)
         {
             var problem = await uploads.BackUpAsync(run.End, run.Skips);
@@ -67,6 +71,16 @@ internal sealed class RequestedBackups(LeaderTerm leader, UploadScheduler upload
             if (bad.Count == 0 && !(isFirst && (uploads.Audit.IsDue || uploads.Problem is not null)))
                 return problem ?? uploads.Audit.Loss;
         }
+    }
+
+    private async Task AwaitTransactionsAsync(Run run)
+    {
+        while (
+            leader.IsCurrent
+            && leader.Partition.Status.LastStableOffset < run.End
+            && leader.Storage.Time.GetElapsedTime(run.StartedAt) < run.Check.TransactionWait
+        )
+            await Task.Delay(PollInterval, leader.Storage.Time);
     }
 
     /// <summary>Reads the objects that the run has not verified. Returns the bad ones that no audit reports.</summary>
@@ -104,7 +118,7 @@ internal sealed class RequestedBackups(LeaderTerm leader, UploadScheduler upload
         return [.. bad.Except(uploads.Audit.Lost.Select(static each => each.Row))];
     }
 
-    private sealed record Run(BackupCheck Check, Offset End)
+    private sealed record Run(BackupCheck Check, Offset End, long StartedAt)
     {
         internal Task<string?>? Attempt { get; set; }
 

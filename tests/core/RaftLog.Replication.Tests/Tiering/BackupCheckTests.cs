@@ -1,6 +1,7 @@
 using RaftLog.Records;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Settings;
+using RaftLog.Replication.Tests.Transactions;
 using RaftLog.Replication.Tiering;
 using RaftLog.Storage.Objects;
 
@@ -38,6 +39,21 @@ public class BackupCheckTests
 
         using var restored = new TieredBroker(source.Store, "b").Restore(Local);
         Assert.Equal(Enumerable.Range(0, 100), restored.ReadAll());
+    }
+
+    [Fact]
+    public void A_requested_backup_waits_for_an_open_transaction_but_not_for_later_ones()
+    {
+        using var source = new TieredBroker().Open(Local);
+        var steps = new TransactionSteps(source.Partition, source.Settle);
+        steps.Write(producer: 1, sequence: 0);
+
+        var backup = source.Partition.Tiering.BackUpAsync(new() { TransactionWait = TimeSpan.FromMinutes(1) });
+        source.Pass(30);
+        steps.Write(producer: 2, sequence: 0);
+        steps.End(1, commits: true);
+
+        Assert.Null(source.Finish(backup));
     }
 
     [Fact]
