@@ -65,7 +65,7 @@ internal sealed class PartitionElectLeader : Verb
         var wasNeeded = true;
         if (isUnclean)
             run.Terminal.WriteLines(
-                "Warning: consumers that are not group members, or that commit positions which they keep across a rebalance, must be stopped first, or they can skip new records."
+                "Warning: consumers that are not group members, that seek, or that commit explicit offsets must be stopped first, or they can skip new records."
             );
         var change = new PlannedChange(
             isUnclean
