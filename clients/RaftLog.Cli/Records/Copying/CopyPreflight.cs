@@ -91,7 +91,7 @@ internal sealed class CopyPreflight(Invocation run, CopySide source, CopySide ta
     /// <exception cref="CliException">The copied records would supersede newer ones.</exception>
     internal async Task CheckOwnRecordsAsync(PositionSpec from, Dictionary<int, long> ends)
     {
-        if (source.Name != target.Name || !from.IsAbsolute)
+        if (source.Name != target.Name)
             return;
         var isCompacted = await target.FindDeleteRetentionAsync(run.Token) is not null;
         foreach (var (partition, log) in await Partitions.ReadRangesAsync(target.Client.Admin, target.Name, run.Token))
@@ -113,6 +113,20 @@ internal sealed class CopyPreflight(Invocation run, CopySide source, CopySide ta
                 $"Warning: the target's {target.Name}-{partition} has its own records starting at offset {start}. Seeking a group to the end skips them too."
             );
         }
+    }
+
+    /// <summary>A whole copy has no tombstones for the keys that only the target has.</summary>
+    internal async Task WarnOfEarlierKeysAsync()
+    {
+        if (
+            await target.FindDeleteRetentionAsync(run.Token) is not null
+            && (await Partitions.ReadRangesAsync(target.Client.Admin, target.Name, run.Token)).Values.Any(static each =>
+                each.Start < each.End
+            )
+        )
+            run.Terminal.WriteLines(
+                $"Warning: the target {target.Name} is compacted and has records, so it keeps the keys that the source lacks or has deleted. For an exact copy, use an empty topic."
+            );
     }
 
     /// <returns>Null if the user may not describe the configs.</returns>
@@ -167,7 +181,7 @@ internal sealed class CopyPreflight(Invocation run, CopySide source, CopySide ta
                     ExitCode.Conflict,
                     "Nothing was copied.",
                     $"{source.Name}-{partition} ends at offset {start}, before offset {named} of --from.",
-                    "Check the offsets. If the topic was deleted and created again, copy it without --from."
+                    "Check the offsets. If the topic was created again, delete the target too, and copy without --from."
                 );
         }
     }

@@ -110,10 +110,8 @@ internal sealed class TopicCopy : Verb
         var startedAt = DateTimeOffset.UtcNow;
         var preflight = new CopyPreflight(run, source, target);
         var (next, ends) = await preflight.FindRangesAsync(run.Get(_from), run.Get(_until), checkpoint);
-        if (checkpoint is null && run.Has(_from) && !run.Get(_skipGaps))
-            await preflight.RequireTombstonesAsync(next);
-        if (checkpoint is null && run.Get(_from) is { } start && !run.Get(_ignoreConfigs))
-            await preflight.CheckOwnRecordsAsync(start, ends);
+        if (checkpoint is null)
+            await CheckEarlierRecordsAsync(run, preflight, next, ends);
         var configs = await preflight.CompareConfigsAsync(next, ends, run.Get(_ignoreConfigs));
         if (run.IsDryRun)
         {
@@ -234,5 +232,21 @@ internal sealed class TopicCopy : Verb
         {
             throw SuggestedCommands.InsertFlags([run.Root.Connection.Profile.Name, profile], Failures.Translate(e));
         }
+    }
+
+    /// <summary>Checks a first copy against the records that the target already has.</summary>
+    private async Task CheckEarlierRecordsAsync(
+        Invocation run,
+        CopyPreflight preflight,
+        Dictionary<int, long> next,
+        Dictionary<int, long> ends
+    )
+    {
+        if (run.Has(_from) && !run.Get(_skipGaps))
+            await preflight.RequireTombstonesAsync(next);
+        if (run.Get(_from) is not { IsAbsolute: true } start)
+            await preflight.WarnOfEarlierKeysAsync();
+        else if (!run.Get(_ignoreConfigs))
+            await preflight.CheckOwnRecordsAsync(start, ends);
     }
 }

@@ -293,6 +293,17 @@ public class TopicCopyTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task A_whole_copy_warns_of_the_keys_in_a_compacted_target()
+    {
+        var scene = await StartAsync("-c cleanup.policy=compact");
+        await scene.DoAsync("produce payments --key deleted", "earlier\n");
+
+        var outcome = await scene.DoAsync("topic copy orders payments --ignore-configs --dry-run");
+
+        Assert.Contains("keeps the keys that the source lacks", outcome.Out + outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_way_back_names_the_records_that_only_the_old_cluster_has()
     {
         await using var old = await EmbeddedBroker.StartAsync(cancellationToken: Ct);
