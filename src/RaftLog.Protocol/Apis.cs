@@ -13,6 +13,7 @@ public static class Apis
             ApiKey.Produce => versions with { Lowest = 3 },
             ApiKey.OffsetCommit or ApiKey.CreateTopics or ApiKey.OffsetForLeaderEpoch => versions with { Lowest = 2 },
             ApiKey.ListOffsets
+            or ApiKey.OffsetFetch
             or ApiKey.DeleteTopics
             or ApiKey.WriteTxnMarkers
             or ApiKey.DescribeAcls

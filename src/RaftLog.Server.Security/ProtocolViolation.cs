@@ -75,10 +75,8 @@ internal sealed record ProtocolViolation(string What, string Detail = "") : IRep
     {
         var known = MessageTable.Get(api).Versions;
         var unsupported = $", which is not supported (supported versions: {known.Lowest} to {known.Highest})";
-        var detail =
-            known.Contains(version) ? ", which network.legacyProtocol disables. Set it to true, or upgrade the client"
-            : api is ApiKey.OffsetCommit or ApiKey.OffsetFetch && version == 0
-                ? ", which keeps offsets in ZooKeeper. Configure the client to store offsets in Kafka"
+        var detail = known.Contains(version)
+            ? ", which network.legacyProtocol disables. Set it to true, or upgrade the client"
             : $"{unsupported}. Use {(version < known.Lowest ? "a newer" : "an older")} client";
         return new($"version {version} of {api}", detail)
         {

@@ -1,7 +1,7 @@
 namespace RaftLog.Protocol.Messages;
 
-/// <summary>OffsetCommit (key 8), request, versions 1-10. Stores consumed offsets of a group.</summary>
-[KafkaMessage(ApiKey.OffsetCommit, MessageKind.Request, "1-10", Flexible = "8+")]
+/// <summary>OffsetCommit (key 8), request, versions 0-10. Stores consumed offsets of a group.</summary>
+[KafkaMessage(ApiKey.OffsetCommit, MessageKind.Request, "0-10", Flexible = "8+")]
 public sealed partial class OffsetCommitRequest
 {
     public partial string GroupId { get; set; }
@@ -48,8 +48,8 @@ public sealed partial class OffsetCommitRequest
     }
 }
 
-/// <summary>OffsetCommit (key 8), response, versions 1-10. The outcome per partition.</summary>
-[KafkaMessage(ApiKey.OffsetCommit, MessageKind.Response, "1-10", Flexible = "8+")]
+/// <summary>OffsetCommit (key 8), response, versions 0-10. The outcome per partition.</summary>
+[KafkaMessage(ApiKey.OffsetCommit, MessageKind.Response, "0-10", Flexible = "8+")]
 public sealed partial class OffsetCommitResponse
 {
     [Field("3+")]

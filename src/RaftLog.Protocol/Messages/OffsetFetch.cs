@@ -1,9 +1,9 @@
 namespace RaftLog.Protocol.Messages;
 
 /// <summary>
-/// OffsetFetch (key 9), request, versions 1-10. Fetches the committed offsets of one group, or of several in v8+.
+/// OffsetFetch (key 9), request, versions 0-10. Fetches the committed offsets of one group, or of several in v8+.
 /// </summary>
-[KafkaMessage(ApiKey.OffsetFetch, MessageKind.Request, "1-10", Flexible = "6+")]
+[KafkaMessage(ApiKey.OffsetFetch, MessageKind.Request, "0-10", Flexible = "6+")]
 public sealed partial class OffsetFetchRequest
 {
     [Field("0-7")]
@@ -57,9 +57,9 @@ public sealed partial class OffsetFetchRequest
 }
 
 /// <summary>
-/// OffsetFetch (key 9), response, versions 1-10. The committed offsets; -1 for a partition without one.
+/// OffsetFetch (key 9), response, versions 0-10. The committed offsets; -1 for a partition without one.
 /// </summary>
-[KafkaMessage(ApiKey.OffsetFetch, MessageKind.Response, "1-10", Flexible = "6+")]
+[KafkaMessage(ApiKey.OffsetFetch, MessageKind.Response, "0-10", Flexible = "6+")]
 public sealed partial class OffsetFetchResponse
 {
     [Field("3+")]

@@ -3,6 +3,7 @@ using RaftLog.Configs;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.KafkaApi.Legacy;
 
@@ -10,7 +11,7 @@ namespace RaftLog.Server.KafkaApi.Legacy;
 /// Serves the versions that Kafka 4 has removed. Each request is translated to the oldest current version, so neither
 /// the handlers nor other brokers see a legacy version (ADR 0050).
 /// </summary>
-internal sealed class LegacyApis(
+internal sealed partial class LegacyApis(
     LegacyProduce produce,
     LegacyFetch fetch,
     IRequestMetrics metrics,
@@ -35,6 +36,13 @@ internal sealed class LegacyApis(
         return response;
     }
 
+    [LoggerMessage(
+        5033,
+        LogLevel.Warning,
+        "The legacy consumer {Client} keeps its offsets in ZooKeeper, so it can neither commit nor fetch them. Configure it to store offsets in Kafka."
+    )]
+    private static partial void UsesZooKeeper(ILogger logger, ClientIdentity client);
+
     private void Start(LegacyRequest legacy, IWireMessage request)
     {
         switch (request)
@@ -50,6 +58,15 @@ internal sealed class LegacyApis(
                 break;
             case DescribeConfigsRequest resources:
                 legacy.RespondWith(DescribeConfigsAsync(legacy, resources));
+                break;
+            case OffsetCommitRequest or OffsetFetchRequest when legacy.Context.Version == 0:
+                // As in Kafka 3 without ZooKeeper. A consumer that needs no offsets can continue after the error.
+                UsesZooKeeper(logger, legacy.Context.Client);
+                legacy.RespondWith(
+                    Task.FromResult(
+                        legacy.Handler.BuildErrorResponse(legacy.Context, request, ErrorCode.UnsupportedVersion)
+                    )
+                );
                 break;
             default:
                 // The other APIs have only gained fields, whose defaults have the legacy meaning.

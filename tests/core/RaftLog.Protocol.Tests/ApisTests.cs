@@ -11,8 +11,8 @@ public sealed class ApisTests
         1 Fetch 0-16 flexible 12
         2 ListOffsets 0-11 flexible 6
         3 Metadata 0-13 flexible 9
-        8 OffsetCommit 1-10 flexible 8
-        9 OffsetFetch 1-10 flexible 6
+        8 OffsetCommit 0-10 flexible 8
+        9 OffsetFetch 0-10 flexible 6
         10 FindCoordinator 0-6 flexible 3
         11 JoinGroup 0-9 flexible 6
         12 Heartbeat 0-4 flexible 4

@@ -78,8 +78,7 @@ public sealed class FrameTests
     [InlineData("03e7 0000 00000001 ffff", DecodeStatus.UnknownApi)]
     [InlineData("ffff 0000 00000001 ffff", DecodeStatus.UnknownApi)]
     [InlineData("0004 0000 00000001 ffff", DecodeStatus.UnknownApi)] // LeaderAndIsr
-    // OffsetCommit to ZooKeeper.
-    [InlineData("0008 0000 00000001 ffff", DecodeStatus.UnsupportedVersion)]
+    [InlineData("0008 007f 00000001 ffff", DecodeStatus.UnsupportedVersion)]
     [InlineData("0012 ffff 00000001 ffff", DecodeStatus.UnsupportedVersion)]
     [InlineData("0012 00", DecodeStatus.Malformed)]
     [InlineData("", DecodeStatus.Malformed)]

@@ -80,6 +80,25 @@ public sealed class LegacyVersionTests(SharedBroker shared) : IClassFixture<Shar
     }
 
     [Fact]
+    public async Task Offsets_in_ZooKeeper_get_an_error_for_each_partition_on_an_open_connection()
+    {
+        using var client = await shared.Broker.ConnectAsync();
+
+        var fetched = await client.RoundTripAsync<OffsetFetchRequest, OffsetFetchResponse>(
+            new() { GroupId = "g", Topics = [new() { Name = _topic, PartitionIndexes = [0] }] },
+            0
+        );
+        var committed = await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(
+            new() { GroupId = "g", Topics = [new() { Name = _topic, Partitions = [new()] }] },
+            0
+        );
+
+        var row = fetched.Topics[0].Partitions[0];
+        Assert.Equal((ErrorCode.UnsupportedVersion, -1), (row.ErrorCode, row.CommittedOffset));
+        Assert.Equal(ErrorCode.UnsupportedVersion, committed.Topics[0].Partitions[0].ErrorCode);
+    }
+
+    [Fact]
     public async Task Disabled_versions_are_neither_advertised_nor_served_but_Produce_v0_stays_advertised()
     {
         await using var broker = await TestBroker.StartAsync(
