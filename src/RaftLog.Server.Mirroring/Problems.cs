@@ -343,7 +343,7 @@ internal static class Problems
         Error(
             OtherClusterCode,
             $"The source's address leads to cluster {found}, but the mirror was started from cluster {expected}.",
-            $"Correct bootstrapServers in {MirrorSourceKeys.Name}, or promote the mirrored topics with --force."
+            $"Correct bootstrapServers in {MirrorSourceKeys.Name}, or promote the mirrored topics with --force. If the source was restored, save the records that it lacks with 'raftlog topic copy', delete the copies, and start the mirror again."
         );
 
     internal static MirrorProblem Diverged(string reason) => Error("diverged", reason, CopyAgain);
@@ -430,6 +430,13 @@ internal static class Problems
             "lowerLimit",
             $"The broker config {name} is {source} at the source, and only {own} here.",
             "Raise it here, or check that no application depends on it."
+        );
+
+    internal static MirrorProblem PrincipalRules { get; } =
+        Warning(
+            "principalRules",
+            "The source has its own rules to map clients to users. With other rules, a client gets another user's ACLs here.",
+            "Check that the principalRules of each listener here are the same."
         );
 
     internal static MirrorProblem LimitsUnknown(string detail) =>

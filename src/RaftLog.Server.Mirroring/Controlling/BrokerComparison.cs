@@ -5,7 +5,7 @@ using RaftLog.Server.Mirroring.Sources;
 
 namespace RaftLog.Server.Mirroring.Controlling;
 
-/// <summary>Finds the APIs and limits that clients have at the source, and would lose in this cluster.</summary>
+/// <summary>Finds the APIs, limits and names that clients have at the source, and would lose in this cluster.</summary>
 internal sealed class BrokerComparison(SourceCluster source, MirrorServices services)
 {
     private const string TimestampAfterMaxMs = "log.message.timestamp.after.max.ms";
@@ -21,6 +21,19 @@ internal sealed class BrokerComparison(SourceCluster source, MirrorServices serv
         "message.max.bytes",
         TimestampAfterMaxMs,
     ];
+
+    private static readonly string[] PrincipalRules =
+    [
+        "sasl.kerberos.principal.to.local.rules",
+        "ssl.principal.mapping.rules",
+    ];
+
+    /// <summary>Names the configs, also a listener's, that map clients to other users than the default does.</summary>
+    internal static IEnumerable<string> FindPrincipalRules(IEnumerable<KeyValuePair<string, string?>> configs) =>
+        from config in configs
+        where PrincipalRules.Any(name => config.Key.EndsWith(name, StringComparison.Ordinal))
+        where config.Value is not (null or "DEFAULT")
+        select $"{config.Key}={config.Value}";
 
     /// <summary>
     /// Names each API that is missing here, and each range of old versions. Clients negotiate newer ones away.
@@ -46,6 +59,8 @@ internal sealed class BrokerComparison(SourceCluster source, MirrorServices serv
         try
         {
             var configs = await source.ReadBrokerConfigsAsync(metadata.AnyBroker, ct);
+            if (FindPrincipalRules(configs).ToList() is [_, ..] rules)
+                problems.Add(Problems.PrincipalRules.For(rules));
 
             // Kafka before 3.6 has one limit for past and future timestamps.
             configs.TryAdd(TimestampAfterMaxMs, configs.GetValueOrDefault("log.message.timestamp.difference.max.ms"));

@@ -23,6 +23,17 @@ public class BrokerComparisonTests
         Assert.Equal(["Fetch before v4", "CreateDelegationToken", "API 10000"], missing);
     }
 
+    [Fact]
+    public void Principal_rules_are_named_unless_they_are_the_default() =>
+        Assert.Equal(
+            ["sasl.kerberos.principal.to.local.rules=RULE:[2:$1-$2],DEFAULT"],
+            BrokerComparison.FindPrincipalRules([
+                new("sasl.kerberos.principal.to.local.rules", "RULE:[2:$1-$2],DEFAULT"),
+                new("ssl.principal.mapping.rules", "DEFAULT"),
+                new("message.max.bytes", "5"),
+            ])
+        );
+
     private static ApiVersionsResponse.ApiVersion Api(ApiKey key, short lowest, short highest) =>
         new()
         {
