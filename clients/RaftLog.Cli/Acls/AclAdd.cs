@@ -33,6 +33,7 @@ internal sealed class AclAdd : Verb
             run.Terminal.WriteLines(
                 $"The * in {withAsterisk.Name} is not a wildcard. To match a prefix, remove the * and add --prefixed."
             );
+        AclCommandOptions.WarnOfDeniedGroups(run, acls);
 
         var admin = await run.ConnectAdminAsync();
         var summary = DisplayFormat.Count(acls.Count, "ACL");

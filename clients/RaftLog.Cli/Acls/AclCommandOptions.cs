@@ -93,6 +93,20 @@ internal sealed class AclCommandOptions
     /// <inheritdoc cref="AccessRules.ProblemWithAcl"/>
     internal static string? ProblemWith(AclRule acl) => AccessRules.ProblemWithAcl(ToStandard(acl));
 
+    /// <summary>No API tells whether the brokers read groups, and such an ACL fails open if they do not.</summary>
+    internal static void WarnOfDeniedGroups(Invocation run, IEnumerable<AclRule> acls)
+    {
+        if (
+            acls.Any(static acl =>
+                acl.Permission == AclPermission.Deny
+                && acl.Principal.StartsWith(StandardAcl.GroupPrefix, StringComparison.Ordinal)
+            )
+        )
+            run.Terminal.WriteLines(
+                "Warning: RaftLog finds a user's groups only in the oauth.groupsClaim of a token. A group's deny ACL does not stop a client that uses Kerberos, a password or a certificate."
+            );
+    }
+
     internal static StandardAcl ToStandard(AclRule acl) =>
         new(acl.Principal, acl.Resource, acl.Pattern, acl.Name, acl.Host, acl.Operation, acl.Permission);
 

@@ -78,6 +78,7 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
     {
         foreach (var acl in wanted.Except(current))
             WarnOfMismatch($"an ACL of {acl.Principal} for {acl.Name}", AclCommandOptions.ProblemWith(acl));
+        AclCommandOptions.WarnOfDeniedGroups(run, wanted.Except(current));
         foreach (var added in wanted.Except(current).Chunk(AclsPerRequest))
             Add(ResourceAction.Create, added, () => client.Admin.CreateAclsAsync(added, run.Token));
         foreach (var removed in current.Except(wanted).Chunk(AclsPerRequest))

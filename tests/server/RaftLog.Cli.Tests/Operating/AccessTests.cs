@@ -33,7 +33,8 @@ public class AccessTests(LiveCluster live)
     {
         var scene = new CliScenario(live);
         await scene.DoAsync("acl add --user-group finance --operation read --topic orders --prefixed");
-        await scene.DoAsync("acl add --user-group interns --operation all --topic orders --deny --yes");
+        var added = await scene.DoAsync("acl add --user-group interns --operation all --topic orders --deny --yes");
+        Assert.Contains("does not stop a client that uses Kerberos", added.Error, StringComparison.Ordinal);
         const string Check = "acl check --user alice --operation read --topic orders";
 
         var allowed = await scene.DoAsync($"{Check} --user-group finance");
