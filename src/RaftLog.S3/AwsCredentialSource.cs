@@ -19,21 +19,19 @@ internal sealed class AwsCredentialSource
     private readonly AwsIdentity _identity;
     private readonly HttpClient _http;
     private readonly ConditionalWeakTable<AWSCredentials, AWSCredentials> _replacements = [];
-    private readonly AWSCredentials? _role;
+    private volatile Role? _role;
     private volatile Chain? _chain;
 
-    internal AwsCredentialSource(AwsIdentity identity, HttpClient http)
-    {
-        (_identity, _http) = (identity, http);
-        _role = identity.RoleArn is { } arn ? AssumeRole(GetBaseAsync, arn, SessionName, options: null) : null;
-    }
+    internal AwsCredentialSource(AwsIdentity identity, HttpClient http) => (_identity, _http) = (identity, http);
 
     /// <exception cref="ObjectStoreException">No credentials are available.</exception>
     internal async Task<ImmutableCredentials> GetAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return await (_role?.GetCredentialsAsync() ?? GetBaseAsync()).WaitAsync(cancellationToken);
+            return await (_identity.RoleArn is { } arn ? GetRoleAsync(arn) : GetBaseAsync()).WaitAsync(
+                cancellationToken
+            );
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
@@ -79,6 +77,15 @@ internal sealed class AwsCredentialSource
             // The chain reports the file, if it needs it.
             return null;
         }
+    }
+
+    /// <summary>New keys start a new session, because the old one may have been revoked with the old keys.</summary>
+    private async Task<ImmutableCredentials> GetRoleAsync(string arn)
+    {
+        var (role, keys) = (_role, (_identity.Keys?.Invoke(), ReadCredentialsFileTime()));
+        if (role is null || role.Keys != keys)
+            _role = role = new(AssumeRole(GetBaseAsync, arn, SessionName, options: null), keys);
+        return await role.Session.GetCredentialsAsync();
     }
 
     private async Task<ImmutableCredentials> GetBaseAsync()
@@ -152,6 +159,8 @@ internal sealed class AwsCredentialSource
 
     /// <summary>The SDK's default chain and its cache, for one version of the credentials file.</summary>
     private sealed record Chain(DefaultAWSCredentialsIdentityResolver Resolver, DateTime? WrittenAt);
+
+    private sealed record Role(RoleSession Session, ((string, string)? Own, DateTime? FileWrittenAt) Keys);
 
     /// <summary>A role's temporary credentials, which the base class renews in the background.</summary>
     private sealed class RoleSession : RefreshingAWSCredentials

@@ -243,6 +243,14 @@ def case_a_role_is_assumed_with_a_web_identity():
         b.uploads_as("session backup-web-pod")
 
 
+def case_new_keys_assume_the_role_again():
+    keys = {"accessKeyFile": write("id", "old"), "secretKeyFile": write("secret", "secret")}
+    with Broker("s3", roleArn=ROLE + "backup", **keys) as b:
+        b.uploads_as("session backup-old")
+        write("id", "new")
+        b.uploads_as("session backup-new")
+
+
 def case_a_profile_assumes_its_role():
     profiles = f"""
 [default]
