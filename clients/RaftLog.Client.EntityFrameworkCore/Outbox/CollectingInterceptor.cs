@@ -36,6 +36,10 @@ internal sealed class CollectingInterceptor(OutboxInterceptor outbox) : SaveChan
         foreach (var hook in Delegate.EnumerateInvocationList(outbox.Options.OnSaving))
             await hook(context, cancellationToken).ConfigureAwait(false);
 
+        // Otherwise a record could commit by itself, although the rest of its save fails.
+        if (pending.HasUnsaved)
+            await ImplicitCommit.ResumeAsync(context, isAsync: true, cancellationToken).ConfigureAwait(false);
+
         // This check needs the connection each time, which may be busy with a query while a record is added.
         if (pending.HasUnsaved && outbox.Writer.Relayed is { } relayed && SchemaSwitches.MayRedirect(context))
             await relayed.CheckAsync(context, cancellationToken).ConfigureAwait(false);

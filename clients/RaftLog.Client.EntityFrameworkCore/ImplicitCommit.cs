@@ -1,7 +1,7 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Storage;
 
-namespace RaftLog.Client.EntityFrameworkCore.Inbox;
+namespace RaftLog.Client.EntityFrameworkCore;
 
 /// <summary>
 /// In MySQL, <c>TRUNCATE</c> and DDL end a transaction unnoticed, and each later statement would commit by itself.
