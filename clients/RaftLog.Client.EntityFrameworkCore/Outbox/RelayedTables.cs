@@ -17,6 +17,7 @@ internal sealed class RelayedTables
     private readonly ConcurrentDictionary<Location, bool> _known = new();
     private readonly Database _database;
     private volatile string? _relayDatabase;
+    private volatile string? _relaySession;
 
     /// <param name="database">Creates the relay's contexts.</param>
     /// <param name="relayContext">One of them.</param>
@@ -64,6 +65,8 @@ internal sealed class RelayedTables
     {
         if (location is { } own && await AsRelayAsync(relay => HasLocationAsync(relay, own, ct)).ConfigureAwait(false))
             return true;
+        if (context.IsMySql() && await HasRelaysSessionAsync(context, ct).ConfigureAwait(false))
+            return true;
         if (await RelayLease.ReadStateAsync(context, ct).ConfigureAwait(false) is not null)
             return !await IsCopyAsync(context, isEachSave: location is null, ct).ConfigureAwait(false);
 
@@ -77,6 +80,21 @@ internal sealed class RelayedTables
             })
             .ConfigureAwait(false);
         return await RelayLease.ReadStateAsync(context, ct).ConfigureAwait(false) is not null;
+    }
+
+    /// <summary>
+    /// In MySQL, reading the lease would start the snapshot of the application's transaction, or lock the lease.
+    /// </summary>
+    private async Task<bool> HasRelaysSessionAsync(DbContext context, CancellationToken ct)
+    {
+        _relaySession ??= await AsRelayAsync(ReadAsync).ConfigureAwait(false);
+        return await ReadAsync(context).ConfigureAwait(false) == _relaySession;
+
+        async Task<string> ReadAsync(DbContext each) =>
+            await each
+                .Database.SqlQueryRaw<string>("SELECT CONCAT_WS('/', @@hostname, @@port, DATABASE()) AS Value")
+                .SingleAsync(ct)
+                .ConfigureAwait(false) + $"/{LocationOf(each).Table}";
     }
 
     /// <summary>
