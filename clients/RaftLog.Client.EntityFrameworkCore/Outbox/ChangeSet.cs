@@ -41,7 +41,7 @@ internal sealed class ChangeSet(DbContext context, TrackerGeneration generation,
 
     internal bool HasFailed { get; set; }
 
-    /// <summary>The entities that interceptors have added, such as audit rows. They show no repeat.</summary>
+    /// <summary>The entities that the save itself has changed, such as audit rows. They show no repeat.</summary>
     internal ImmutableHashSet<object> Incidental { get; set; } = NoEntities;
 
     internal int EntityCount => _states.Count - Incidental.Count(_states.ContainsKey);
@@ -86,6 +86,13 @@ internal sealed class ChangeSet(DbContext context, TrackerGeneration generation,
     internal void CopyValues()
     {
         var changes = context.Changes().ToList();
+
+        // A save marks an owned entity for its owner's token.
+        Incidental = Incidental.Union(
+            changes
+                .Where(static each => each.Metadata.IsOwned() && HasOnlyNewTokens(each))
+                .Select(static each => each.Entity)
+        );
         SetStates(StatesOf(changes));
         _values = changes
             .Where(static each => each.State != EntityState.Deleted)
