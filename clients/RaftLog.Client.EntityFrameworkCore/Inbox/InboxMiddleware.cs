@@ -231,9 +231,15 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
         Exception? failure = null;
         db.SaveChangesFailed += (_, e) => failure = e.Exception;
         db.SavedChanges += (_, _) => failure = null;
-        await db.SaveChangesAsync(ct).ConfigureAwait(false);
+        if (SaveOverrides.Of(db) is { HasSync: true, HasAsync: false })
+            SaveWithOverride();
+        else
+            await db.SaveChangesAsync(ct).ConfigureAwait(false);
         if (failure is not null)
             ExceptionDispatchInfo.Throw(failure);
+
+        // The asynchronous method would bypass the override, and the events that it collects.
+        void SaveWithOverride() => db.SaveChanges();
     }
 
     /// <summary>

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.ChangeTracking.Internal;
@@ -17,16 +16,8 @@ internal sealed class PendingRecords(DbContext context)
     private const string PartialSave =
         "A save with outbox records has failed, and no savepoint has undone it, so the transaction may hold a part of it. Repeat all the work in a new transaction.";
 
-    private static readonly ConcurrentDictionary<Type, bool> OverridesSave = new();
-
     /// <summary>An override may collect domain events and stamp times before any interceptor sees the save.</summary>
-    private readonly bool _overridesSave = OverridesSave.GetOrAdd(context.GetType(), static type =>
-        type.GetMethods()
-            .Any(static each =>
-                each.Name is nameof(DbContext.SaveChanges) or nameof(DbContext.SaveChangesAsync)
-                && each.DeclaringType != typeof(DbContext)
-            )
-    );
+    private readonly bool _overridesSave = SaveOverrides.Of(context) != default;
 
     private readonly List<PendingRecord> _records = [];
 
@@ -38,6 +29,9 @@ internal sealed class PendingRecords(DbContext context)
     private List<PendingRecord> _missed = [];
 
     private Attempt? _attempt;
+
+    /// <summary>The last save with entities in a transaction of this context, until that commits.</summary>
+    private OpenSave? _openSave;
 
     /// <summary>True while the savepoint of a save is neither released nor rolled back.</summary>
     private bool _hasOpenSavepoint;
@@ -162,6 +156,8 @@ internal sealed class PendingRecords(DbContext context)
         var check = new RepeatCheck(context, _records.Concat(_saved));
         _missed = check.Missing;
         check.Run();
+        if (TakeUndoneSave() is { } undone && !check.IsRepeat)
+            CheckEventsAfter(undone);
         _hasCollected = true;
         if (_records.Count > 0 && context.Database.AutoTransactionBehavior == AutoTransactionBehavior.Never)
             (context.Database.AutoTransactionBehavior, _hasForcedTransaction) = (
@@ -189,6 +185,8 @@ internal sealed class PendingRecords(DbContext context)
         if (transaction is TransactionInformation && _records.ToList() is [_, ..] stored)
             AmbientTransaction?.TransactionCompleted += (_, _) => SettleCommitted(stored);
         var problem = transaction is null ? null : Work.AddSave(transaction, _writes, _records);
+        if (transaction is not null && isOwn && _writes.Count > 0)
+            _openSave = new(transaction, Generation.Current, transaction.Equals(_transactionWithSavepoint));
         _writes = [];
         Prune();
 
@@ -268,6 +266,8 @@ internal sealed class PendingRecords(DbContext context)
     internal void Committed(object transaction)
     {
         Work.Committed(transaction);
+        if (_openSave is { IsUndone: false } && transaction.Equals(_openSave.Transaction))
+            _openSave = null;
         foreach (
             var record in _saved.Concat(_records).Where(each => each.IsStored && transaction.Equals(each.StoredIn))
         )
@@ -302,6 +302,8 @@ internal sealed class PendingRecords(DbContext context)
         _hasOpenSavepoint = false;
         if (IsWriting)
             return [];
+        if (_openSave is { FollowsSavepoint: true })
+            _openSave = _openSave with { IsUndone = true };
         _records.ForEach(static each =>
             (each.IsRolledBack, each.IsStored) = (each.IsRolledBack || each.FollowsSavepoint, false)
         );
@@ -315,6 +317,7 @@ internal sealed class PendingRecords(DbContext context)
     {
         Prune();
         _attempt = null;
+        TakeUndoneSave();
         FailedAdds.Clear();
         _missed.FindAll(static each => each.Loss == RecordLoss.Discarded).ForEach(static each => each.Settle());
         _records.ForEach(each => each.Confirm(CurrentTransaction));
@@ -325,6 +328,8 @@ internal sealed class PendingRecords(DbContext context)
         Prune();
         FailedAdds.Clear();
         _dropped.OnDiscard(hasUnsaved: _records.Count > 0);
+        if (_records.Count > 0)
+            TakeUndoneSave();
         foreach (var record in _records)
         {
             // The event may be that of an entity that the transaction has saved already.
@@ -357,7 +362,7 @@ internal sealed class PendingRecords(DbContext context)
         _saved.Clear();
         _dropped.Clear();
         FailedAdds.Clear();
-        (_attempt, _hasCollected, _missed) = (null, false, []);
+        (_attempt, _openSave, _hasCollected, _missed) = (null, null, false, []);
         Work.Clear();
         return rows;
     }
@@ -411,6 +416,28 @@ internal sealed class PendingRecords(DbContext context)
             record.AddedIn.IsRetryOf(each.AddedIn) && OutboxTable.HaveSameKey(each.Row, record.Row)
         );
         earlier?.IsRepeated = true;
+    }
+
+    /// <summary>
+    /// An entity keeps an event that it has raised after a save, even if that save is undone. The next save collects
+    /// that event, and cannot tell it from a new one.
+    /// </summary>
+    private void CheckEventsAfter(OpenSave save)
+    {
+        var events = _records.FindAll(static each => each is { IsEvent: true, Saves.Count: 1 });
+        if (events.Count == 0 || save.Generation != Generation.Current || !Work.RemembersLatest)
+            return;
+        events.ForEach(static each => each.IsRolledBack = true);
+        throw InDoubt("its entity may have raised it in a transaction that has rolled back");
+    }
+
+    /// <summary>Each rollback asks for one decision.</summary>
+    private OpenSave? TakeUndoneSave()
+    {
+        if (_openSave is not { } save || !(save.IsUndone || HasRolledBack(save.Transaction)))
+            return null;
+        _openSave = null;
+        return save;
     }
 
     /// <summary>Adds the records of interceptors that no <see cref="SaveScopeInterceptor"/> encloses.</summary>
@@ -485,6 +512,9 @@ internal sealed class PendingRecords(DbContext context)
                 return false;
             var isAccepted = EntryOf(record).State == EntityState.Unchanged;
             EntryOf(record).State = EntityState.Detached;
+
+            // An application can detach a row by accident, because a failed save lists it among its entries.
+            record.IsEvent |= !record.IsStored && record.Saves.Exists(static each => !each.IsCleared());
             if (!record.IsStored)
                 Drop(record, CurrentTransaction is Guid id && BelongsTo(record, id) ? id : null);
             else if (isAccepted && record.StoredIn is Guid stored && stored == _committing)
@@ -531,6 +561,8 @@ internal sealed class PendingRecords(DbContext context)
     }
 
     private Attempt NewSave() => new(CurrentTransaction, new ChangeSet(context, Generation, _overridesSave));
+
+    private sealed record OpenSave(object Transaction, object Generation, bool FollowsSavepoint, bool IsUndone = false);
 
     /// <param name="Transaction">The transaction in which it ran; null for none.</param>
     /// <param name="Changes">The application's changes; null for a transaction without a save so far.</param>

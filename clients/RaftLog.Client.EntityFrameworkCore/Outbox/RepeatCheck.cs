@@ -13,6 +13,9 @@ internal sealed class RepeatCheck(DbContext context, IEnumerable<PendingRecord> 
     /// <summary>The records for whose lack the save was rejected.</summary>
     internal List<PendingRecord> Missing { get; } = [];
 
+    /// <summary>True if the save changes an entity whose earlier save has lost its records.</summary>
+    internal bool IsRepeat { get; private set; }
+
     private RecordCounts Present => field ??= new(present);
 
     /// <summary>Settles the lost records that were added again.</summary>
@@ -36,6 +39,7 @@ internal sealed class RepeatCheck(DbContext context, IEnumerable<PendingRecord> 
             where lost.Contains(save)
             select (Entry: entry, Save: save)
         ).ToList();
+        IsRepeat = earlier.Count > 0;
         var replaced = earlier
             .GroupBy(static each => each.Save, static each => each.Entry)
             .SelectMany(save => FindReplaced(save.Key, [.. save]))

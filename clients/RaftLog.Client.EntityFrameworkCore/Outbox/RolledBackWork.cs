@@ -21,6 +21,9 @@ internal sealed class RolledBackWork(DbContext context, TrackerGeneration genera
     /// <summary>The latest transaction with a save, until it commits.</summary>
     internal TransactionWork? Latest { get; private set; }
 
+    /// <summary>False if the context was cleared since the latest transaction's last save.</summary>
+    internal bool RemembersLatest => Latest is null || IsRemembered(Latest);
+
     /// <summary>Notes a successful save in a transaction.</summary>
     /// <returns>The reason that the transaction must not commit, or null.</returns>
     internal string? AddSave(object transaction, List<Write> writes, List<PendingRecord> records)

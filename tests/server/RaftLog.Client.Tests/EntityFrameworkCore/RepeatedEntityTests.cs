@@ -60,6 +60,82 @@ public class RepeatedEntityTests
             await shop.SaveChangesAsync(Ct);
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task An_event_that_follows_an_undone_save_is_not_published_by_the_next(bool usesSavepoint) =>
+        RunAsync(["k:2"], async (shop, _) =>
+        {
+            await using (var transaction = await shop.Database.BeginTransactionAsync(Ct))
+            {
+                await transaction.CreateSavepointAsync("step", Ct);
+                shop.Add(new Account { Id = 1 });
+                await shop.SaveChangesAsync(Ct);
+                _faults.Events.Enqueue(1);
+                if (usesSavepoint)
+                {
+                    await transaction.RollbackToSavepointAsync("step", Ct);
+                    await transaction.CommitAsync(Ct);
+                }
+            }
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
+            await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
+
+            shop.ChangeTracker.Clear();
+            _faults.Events.Enqueue(2);
+            await shop.SaveChangesAsync(Ct);
+        });
+
+    [Fact]
+    public Task An_owned_entity_does_not_hide_that_another_context_repeats_an_update() =>
+        RunAsync([], async (first, second) =>
+        {
+            var customer = first.Add(new Customer()).Entity;
+            await first.SaveChangesAsync(Ct);
+            customer.Version++;
+            _faults.Events.Enqueue(1);
+            _faults.Next = Fault.Statement;
+            await Assert.ThrowsAsync<DbUpdateException>(() => first.SaveChangesAsync(Ct));
+
+            second.Attach(customer).State = EntityState.Modified;
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => second.SaveChangesAsync(Ct));
+        });
+
+    [Fact]
+    public Task Detaching_all_inserts_of_a_failed_save_does_not_drop_the_record_of_its_update() =>
+        RunAsync([], async (shop, _) =>
+        {
+            var account = shop.Add(new Account { Id = 1 }).Entity;
+            await shop.SaveChangesAsync(Ct);
+            account.Entries = "paid";
+            shop.Add(new Account { Id = 2 });
+            await Faults.AddRecordAsync(shop, 1);
+            _faults.Next = Fault.Statement;
+            await Assert.ThrowsAsync<DbUpdateException>(() => shop.SaveChangesAsync(Ct));
+
+            foreach (var entry in shop.ChangeTracker.Entries().Where(static e => e.State == EntityState.Added).ToList())
+                entry.State = EntityState.Detached;
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
+        });
+
+    [Fact]
+    public Task A_failed_save_after_an_implicit_commit_publishes_nothing()
+    {
+        Assert.SkipUnless(Scene.IsMySql, "Only MySQL commits implicitly.");
+        return RunAsync([], async (shop, _) =>
+        {
+            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
+            await shop.Database.ExecuteSqlRawAsync("TRUNCATE TABLE Effects", Ct);
+            shop.Update(new Account { Id = 1 });
+            await Faults.AddRecordAsync(shop, 1);
+
+            await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => shop.SaveChangesAsync(Ct));
+        });
+    }
+
     [Fact]
     public Task A_new_entity_may_own_the_value_of_a_failed_one() => RunAsync(["k:2"], async (shop, _) =>
         {
