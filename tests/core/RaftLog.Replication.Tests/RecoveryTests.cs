@@ -38,6 +38,9 @@ public class RecoveryTests
             first.Dispose();
         using var second = new Broker(disk);
         partition = second.Open(TinySegments);
+
+        // A new leader first waits for the batch that a gap lacks.
+        second.Time.Advance(RejectedBatches.Expiration + TimeSpan.FromSeconds(1));
         var retried = new RecordingProduceObserver();
         partition.Produce(second.Batch(1, producerId: 7, epoch: 0, sequence: 13), AckLevel.Quorum, retried, 0);
         partition.Produce(second.Batch(1, producerId: 8, epoch: 0, sequence: 13), AckLevel.Quorum, retried, 1);
