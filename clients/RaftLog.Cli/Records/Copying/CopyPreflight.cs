@@ -181,7 +181,7 @@ internal sealed class CopyPreflight(Invocation run, CopySide source, CopySide ta
                     ExitCode.Conflict,
                     "Nothing was copied.",
                     $"{source.Name}-{partition} ends at offset {start}, before offset {named} of --from.",
-                    "Check the offsets. If the topic was created again, delete the target too, and copy without --from."
+                    "Check the offsets. If the source's topic was created again, copy it without --from into a new topic. The target may be the last copy of the earlier records."
                 );
         }
     }
