@@ -57,7 +57,9 @@ internal static class OAuthChecks
             );
     }
 
-    /// <summary>A section that ignores an issuer's groups would let its tokens escape their deny ACLs.</summary>
+    /// <summary>
+    /// A section that ignores an issuer's groups, or its users' names, would let its tokens escape their deny ACLs.
+    /// </summary>
     internal static void AddGroupErrors(BrokerOptions options, ConfigErrors errors)
     {
         var sections = options
@@ -70,6 +72,16 @@ internal static class OAuthChecks
                 continue;
             foreach (var (path, _) in issuer.Where(static each => each.OAuth.GroupsClaim is null))
                 errors.Add($"{path}.groupsClaim", $"is required because {other} reads the groups of the same issuer");
+
+            // The admin endpoint comes last. Listeners may differ on purpose, as for services and people.
+            if (
+                issuer.ToList() is [var first, .., (AdminChecks.OAuth, { NameClaim: "sub" })]
+                && issuer.SkipLast(1).All(static each => each.OAuth.NameClaim != "sub")
+            )
+                errors.Add(
+                    $"{AdminChecks.OAuth}.nameClaim",
+                    $"is sub, so a user would keep the groups' ACLs and lose the own deny ACLs; set it to {first.OAuth.NameClaim}, as in {first.Path}"
+                );
         }
     }
 }

@@ -78,6 +78,26 @@ public sealed class GroupAclTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData("sub", true)]
+    [InlineData("preferred_username", false)]
+    public void The_admin_endpoint_must_not_miss_the_name_claim_of_the_listeners(string claim, bool isValid)
+    {
+        var options = new BrokerOptions();
+        options.Admin.OAuth = new() { Issuer = "https://issuer.example", GroupsClaim = "groups" };
+        options.Listeners[0].Sasl.OAuth = new()
+        {
+            Issuer = options.Admin.OAuth.Issuer,
+            GroupsClaim = "groups",
+            NameClaim = claim,
+        };
+        var errors = new ConfigErrors();
+
+        OAuthChecks.AddGroupErrors(options, errors);
+
+        Assert.Equal(isValid, errors.IsValid("admin.oauth.nameClaim"));
+    }
+
+    [Theory]
     [InlineData("group", """["interns"]""", "Compare oauth.groupsClaim (group) with the token's claims: ")]
     [InlineData("groups", "\"staff,interns\"", "counts as the single group 'staff,interns'")]
     public async Task A_claim_that_hides_the_groups_causes_a_warning(string claim, string groups, string warning)
