@@ -16,6 +16,9 @@ internal sealed class AwsCredentialSource
 {
     private const string SessionName = "raftlog";
 
+    /// <summary>The shortest that STS grants, because a revoked session stays in use until its renewal.</summary>
+    private const int SessionSeconds = 900;
+
     private readonly AwsIdentity _identity;
     private readonly HttpClient _http;
     private readonly ConditionalWeakTable<AWSCredentials, AWSCredentials> _replacements = [];
@@ -84,7 +87,10 @@ internal sealed class AwsCredentialSource
     {
         var (role, keys) = (_role, (_identity.Keys?.Invoke(), ReadCredentialsFileTime()));
         if (role is null || role.Keys != keys)
-            _role = role = new(AssumeRole(GetBaseAsync, arn, SessionName, options: null), keys);
+            _role = role = new(
+                AssumeRole(GetBaseAsync, arn, SessionName, new() { DurationSeconds = SessionSeconds }),
+                keys
+            );
         return await role.Session.GetCredentialsAsync();
     }
 
