@@ -40,6 +40,9 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
     private const string UploadsDisabled =
         "The topic's configs disable uploads, so its newest records are not in the backup.";
 
+    private const string StillWritten =
+        "Producers still write to the partition, and the replacement would lose their records. Stop them.";
+
     /// <exception cref="BackupException">The restore is rejected, and no topic has changed.</exception>
     internal async Task<RestoreReport> RunAsync(TopicRestoreOrder order)
     {
@@ -81,6 +84,8 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             points = await WithLiveProblemsAsync(points, uploads, isReplaced);
         else if (isLive && isReplaced && !(points[0].IsUploaded && replacement?.Uploads == true))
             points = Array.ConvertAll(points, static each => each.WithProblem(UploadsDisabled));
+        else if (isLive && isReplaced)
+            points = await WithLaterWritesAsync(points, uploads);
         points = WithOwnQueues(order, points);
         var (survey, rewinds) = await RewindQueuesAsync(
             Survey(order, metadata, points, continues: isLive && isReplaced && order.BeforeMs is null)
@@ -299,6 +304,22 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             : incomplete;
     }
 
+    /// <summary>The dropped records stay in the backup, except those that have arrived since its upload.</summary>
+    private async Task<RestorePoint[]> WithLaterWritesAsync(
+        RestorePoint[] points,
+        IReadOnlyList<PartitionUpload> uploads
+    )
+    {
+        var written = (await backup.Progress.ReadLeadersAsync())
+            .Where(static each => each.AgeMs > 0)
+            .Select(static each => each.Partition)
+            .Except(uploads.Select(static each => each.Partition))
+            .ToHashSet();
+        return Array.ConvertAll(points, point =>
+            written.Contains(PartitionId.Of(point.Topic.GroupOf(point.Index))) ? point.WithProblem(StillWritten) : point
+        );
+    }
+
     private async Task<RestorePoint[]> WithLiveProblemsAsync(
         RestorePoint[] points,
         IReadOnlyList<PartitionUpload> uploads,
@@ -318,9 +339,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                     $"It has no leader, so records after {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(point.CompleteMs))} may exist only on a broker that is down."
                 );
             return isReplaced && leaders[id].Any(each => each.AgeMs != 0 || each.End > point.Backup?.EndOffset.Value)
-                ? point.WithProblem(
-                    "Producers still write to the partition, and the replacement would lose their records. Stop them."
-                )
+                ? point.WithProblem(StillWritten)
                 : point;
         });
     }
