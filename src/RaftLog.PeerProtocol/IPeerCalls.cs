@@ -25,4 +25,14 @@ public interface IPeerCalls
         ReadOnlyMemory<byte> request,
         CancellationToken cancellationToken
     );
+
+    /// <summary>
+    /// Like <see cref="CallAsync"/>, without the transport's timeout. It is for long work, whose caller has a deadline.
+    /// </summary>
+    Task<ReadOnlyMemory<byte>> CallUntilAsync(
+        NodeId to,
+        byte kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken deadline
+    ) => CallAsync(to, kind, request, deadline);
 }

@@ -234,12 +234,34 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         CancellationToken cancellationToken
     )
     {
+        using var deadline = new CancellationTokenSource(_context.Options.CallTimeout, _context.Options.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        try
+        {
+            return await CallUntilAsync(to, kind, request, either.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new PeerCallException(
+                $"Node {to} did not respond within the timeout of {_context.Options.CallTimeout.TotalMilliseconds:F0} ms."
+            );
+        }
+    }
+
+    /// <inheritdoc/>
+    public async Task<ReadOnlyMemory<byte>> CallUntilAsync(
+        NodeId to,
+        byte kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken deadline
+    )
+    {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(request.Length, IPeerCalls.BytesMax, nameof(request));
         var link = LinkTo(to);
         var copy = _context.Options.Payloads.Copy(request.Span);
         try
         {
-            return await link.CallAsync(kind, copy, cancellationToken);
+            return await link.CallAsync(kind, copy, deadline);
         }
         finally
         {

@@ -118,29 +118,18 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
             OnDropped();
     }
 
-    /// <summary>Sends an RPC to the peer; see <see cref="IPeerCalls.CallAsync"/>.</summary>
-    internal async Task<ReadOnlyMemory<byte>> CallAsync(byte kind, Payload request, CancellationToken cancellationToken)
+    /// <summary>Sends an RPC to the peer; see <see cref="IPeerCalls.CallUntilAsync"/>.</summary>
+    internal async Task<ReadOnlyMemory<byte>> CallAsync(byte kind, Payload request, CancellationToken deadline)
     {
-        using var deadline = new CancellationTokenSource(_context.Options.CallTimeout, _context.Options.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        try
+        while (true)
         {
-            while (true)
-            {
-                var connection = await Bulk.GetAsync().WaitAsync(either.Token);
-                if (connection.Calls.TryAdd(out var id) is { } response)
-                    return await SendRequestAsync(connection, id, kind, request, response, either.Token);
+            var connection = await Bulk.GetAsync().WaitAsync(deadline);
+            if (connection.Calls.TryAdd(out var id) is { } response)
+                return await SendRequestAsync(connection, id, kind, request, response, deadline);
 
-                // The connection has just closed. Wait for the outcome of the next connection attempt.
-                await connection.Ended.WaitAsync(either.Token);
-                await Task.Yield();
-            }
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new PeerCallException(
-                $"Node {Node} did not respond within the timeout of {_context.Options.CallTimeout.TotalMilliseconds:F0} ms."
-            );
+            // The connection has just closed. Wait for the outcome of the next connection attempt.
+            await connection.Ended.WaitAsync(deadline);
+            await Task.Yield();
         }
     }
 

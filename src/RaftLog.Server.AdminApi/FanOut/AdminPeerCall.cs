@@ -39,7 +39,7 @@ internal sealed class AdminPeerCall(
             var response =
                 broker == self
                     ? Task.Run(() => localHandler(query), end.Token)
-                    : peers.CallAsync(broker, (byte)kind, query, end.Token);
+                    : peers.CallUntilAsync(broker, (byte)kind, query, end.Token);
             return await response.WaitAsync(end.Token).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

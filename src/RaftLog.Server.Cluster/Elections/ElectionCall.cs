@@ -31,7 +31,7 @@ internal sealed class ElectionCall<TRequest, TRow>(
         {
             return broker == self
                 ? await serve(request).WaitAsync(limit.Token)
-                : Decode<TRow[]>(await peers.CallAsync(broker, (byte)kind, Encode(request), limit.Token));
+                : Decode<TRow[]>(await peers.CallUntilAsync(broker, (byte)kind, Encode(request), limit.Token));
         }
         catch (Exception e) when (e is PeerCallException or OperationCanceledException or JsonException)
         {

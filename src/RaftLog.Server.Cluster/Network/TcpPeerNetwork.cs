@@ -156,6 +156,16 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
             ? transport.CallAsync(to, kind, request, cancellationToken)
             : Task.FromException<ReadOnlyMemory<byte>>(NotStarted());
 
+    public Task<ReadOnlyMemory<byte>> CallUntilAsync(
+        NodeId to,
+        byte kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken deadline
+    ) =>
+        _transport is { } transport
+            ? transport.CallUntilAsync(to, kind, request, deadline)
+            : Task.FromException<ReadOnlyMemory<byte>>(NotStarted());
+
     public async ValueTask DisposeAsync()
     {
         _tls?.Dispose();

@@ -36,7 +36,7 @@ internal sealed class MirrorCalls(
             var call =
                 broker == services.Cluster.SelfId
                     ? RespondAsync(bytes)
-                    : peers.CallAsync(broker, (byte)PeerCallKind.Mirror, bytes, either.Token);
+                    : peers.CallUntilAsync(broker, (byte)PeerCallKind.Mirror, bytes, either.Token);
             var body = await call.WaitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             var response = JsonSerializer.Deserialize(body.Span, MirrorJson.Default.MirrorResponse)
                 ?? throw new InvalidDataException("The response is null.");

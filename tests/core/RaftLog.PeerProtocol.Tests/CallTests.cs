@@ -139,6 +139,33 @@ public class CallTests
     }
 
     [Fact]
+    public async Task A_call_with_its_own_deadline_outlasts_the_timeout()
+    {
+        var time = new FakeTimeProvider();
+        await using var a = await TestPeer.StartAsync(1, configure: options =>
+            options with
+            {
+                CallTimeout = TimeSpan.FromMilliseconds(100),
+                Time = time,
+            }
+        );
+        await using var b = await TestPeer.StartAsync(2);
+        await TestPeer.ConnectAsync(a, b);
+        var mayAnswer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        b.OnCall = async (_, kind, _, _) =>
+        {
+            await mayAnswer.Task;
+            return new byte[] { kind };
+        };
+
+        var call = a.Transport.CallUntilAsync(b.Node, 1, default, Token);
+        time.Advance(a.Options.CallTimeout);
+        mayAnswer.SetResult();
+
+        Assert.Equal(1, (await call).Span[0]);
+    }
+
+    [Fact]
     public async Task Cancelling_a_call_keeps_the_connection_open()
     {
         var time = new FakeTimeProvider();
