@@ -34,5 +34,5 @@ public interface IPeerCalls
         byte kind,
         ReadOnlyMemory<byte> request,
         CancellationToken deadline
-    ) => CallAsync(to, kind, request, deadline);
+    );
 }

@@ -186,6 +186,13 @@ internal sealed class MemoryPeers(IPeerWire? wire = null)
                 );
         }
 
+        public Task<ReadOnlyMemory<byte>> CallUntilAsync(
+            NodeId to,
+            byte kind,
+            ReadOnlyMemory<byte> request,
+            CancellationToken deadline
+        ) => CallAsync(to, kind, request, deadline);
+
         public async Task<ReadOnlyMemory<byte>> CallAsync(
             NodeId to,
             byte kind,

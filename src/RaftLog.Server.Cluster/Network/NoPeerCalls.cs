@@ -6,6 +6,13 @@ namespace RaftLog.Server.Cluster.Network;
 /// <summary>The RPC client of a standalone broker. Every call fails.</summary>
 internal sealed class NoPeerCalls : IPeerCalls
 {
+    public Task<ReadOnlyMemory<byte>> CallUntilAsync(
+        NodeId to,
+        byte kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken deadline
+    ) => CallAsync(to, kind, request, deadline);
+
     public Task<ReadOnlyMemory<byte>> CallAsync(
         NodeId to,
         byte kind,

@@ -289,6 +289,13 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
             );
         }
 
+        public Task<ReadOnlyMemory<byte>> CallUntilAsync(
+            NodeId to,
+            byte kind,
+            ReadOnlyMemory<byte> request,
+            CancellationToken deadline
+        ) => CallAsync(to, kind, request, deadline);
+
         public Task<ReadOnlyMemory<byte>> CallAsync(
             NodeId to,
             byte kind,

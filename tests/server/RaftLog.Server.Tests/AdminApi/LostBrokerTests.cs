@@ -245,6 +245,13 @@ public sealed class LostBrokerTests
 
     private sealed class OnePeer(PeerCallDispatcher calls) : IPeerCalls
     {
+        public Task<ReadOnlyMemory<byte>> CallUntilAsync(
+            NodeId to,
+            byte kind,
+            ReadOnlyMemory<byte> request,
+            CancellationToken deadline
+        ) => CallAsync(to, kind, request, deadline);
+
         public async Task<ReadOnlyMemory<byte>> CallAsync(
             NodeId to,
             byte kind,

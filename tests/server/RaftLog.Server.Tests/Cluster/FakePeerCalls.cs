@@ -9,6 +9,13 @@ internal sealed class FakePeerCalls(Func<NodeId, byte, ReadOnlyMemory<byte>, Tas
 {
     internal int Count { get; private set; }
 
+    public Task<ReadOnlyMemory<byte>> CallUntilAsync(
+        NodeId to,
+        byte kind,
+        ReadOnlyMemory<byte> request,
+        CancellationToken deadline
+    ) => CallAsync(to, kind, request, deadline);
+
     public Task<ReadOnlyMemory<byte>> CallAsync(
         NodeId to,
         byte kind,
