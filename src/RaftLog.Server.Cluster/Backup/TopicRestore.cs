@@ -82,10 +82,8 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             await replacement.RejectIfInPreviousFolderAsync(points);
         if (isLive && order.BeforeMs is null)
             points = await WithLiveProblemsAsync(points, uploads, isReplaced);
-        else if (isLive && isReplaced && !(points[0].IsUploaded && replacement?.Uploads == true))
-            points = Array.ConvertAll(points, static each => each.WithProblem(UploadsDisabled));
         else if (isLive && isReplaced)
-            points = await WithLaterWritesAsync(points, uploads);
+            points = await WithDroppedRecordsAsync(points, uploads, replacement?.Uploads == true);
         points = WithOwnQueues(order, points);
         var (survey, rewinds) = await RewindQueuesAsync(
             Survey(order, metadata, points, continues: isLive && isReplaced && order.BeforeMs is null)
@@ -305,11 +303,14 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
     }
 
     /// <summary>The dropped records stay in the backup, except those that have arrived since its upload.</summary>
-    private async Task<RestorePoint[]> WithLaterWritesAsync(
+    private async Task<RestorePoint[]> WithDroppedRecordsAsync(
         RestorePoint[] points,
-        IReadOnlyList<PartitionUpload> uploads
+        IReadOnlyList<PartitionUpload> uploads,
+        bool isUploading
     )
     {
+        if (!(points[0].IsUploaded && isUploading))
+            return Array.ConvertAll(points, static each => each.WithProblem(UploadsDisabled));
         var written = (await backup.Progress.ReadLeadersAsync())
             .Where(static each => each.AgeMs > 0)
             .Select(static each => each.Partition)
