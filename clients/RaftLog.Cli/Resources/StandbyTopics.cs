@@ -20,7 +20,7 @@ internal sealed class StandbyTopics(Invocation run, ResourcePlan plan)
         List<string> pruned = plan.Prunes ? [.. current.Keys.Except(wanted.Keys)] : [];
         if (
             (pruned.Count == 0 && wanted.All(each => IsUnchanged(each.Value, current.GetValueOrDefault(each.Key))))
-            || await TryListAsync() is not var (url, mirrors)
+            || await TryListAsync(pruned) is not var (url, mirrors)
         )
             return wanted;
         foreach (var mirror in mirrors.Items.Where(static each => each.State < MirrorCondition.Promoting))
@@ -70,15 +70,28 @@ internal sealed class StandbyTopics(Invocation run, ResourcePlan plan)
                 .ToDictionary(),
         };
 
-    private async Task<(Uri Url, MirrorList Mirrors)?> TryListAsync()
+    private async Task<(Uri Url, MirrorList Mirrors)?> TryListAsync(List<string> pruned)
     {
         try
         {
             return await AdminApiCall.GetForChangeAsync(run, "mirrors", ApiJson.Default.MirrorList);
         }
+        catch (CliException e) when (e.ExitCode == ExitCode.NotAuthorized)
+        {
+            // The admin API accepts no Kerberos ticket, so even an administrator would delete a standby's copies.
+            if (pruned.Count > 0 && (await run.ConnectAsync()).Options.Sasl?.Mechanism == SaslMechanism.Gssapi)
+                plan.Errors.Add(
+                    $"topics: --prune would delete {Phrases.List(pruned)}, but a Kerberos user cannot check whether a mirror has copied them. Use a password or a token, or run 'raftlog topic delete'."
+                );
+            else
+                run.Terminal.WriteLines(
+                    "Warning: this user cannot list mirrors. On a standby, the plan may delete copies, or create topics that a mirror has to copy."
+                );
+            return null;
+        }
         catch (CliException)
         {
-            // Apache Kafka has no admin API, and most users may not list mirrors.
+            // Apache Kafka has no admin API.
             return null;
         }
     }
