@@ -54,7 +54,10 @@ internal sealed class MirrorService : IAsyncDisposable
             var schemas = configured.SchemaRegistry.Url is null
                 ? null
                 : new SchemaFollower(configured.Name, configured.SchemaRegistry, password, services);
-            var source = _sources[configured.Name] = new SourceCluster(configured.Name, options, renewals);
+            var source = _sources[configured.Name] = new SourceCluster(configured.Name, options, renewals)
+            {
+                UsesIam = configured.Sasl.Mechanism == ListenerSaslMechanism.AwsMskIam,
+            };
             _copiers[source.Name] = new SourceCopier(source, memory, services);
             _controllers[source.Name] = new SourceController(source, schemas, _calls, _offsets, services);
         }

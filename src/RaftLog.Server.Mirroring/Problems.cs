@@ -130,6 +130,13 @@ internal static class Problems
             "Add that ACL at the source, or name each group with 'raftlog mirror start --groups'."
         );
 
+    internal static MirrorProblem PoliciesUnknown { get; } =
+        Warning(
+            "policiesUnknown",
+            "The source does not list the topics and groups that an IAM policy denies to the mirror, so they would be left out without a warning.",
+            "Compare the mirror's topics and groups with an administrator's lists."
+        );
+
     internal static MirrorProblem TopicsHidden { get; } =
         Warning(
             "topicsHidden",
@@ -343,7 +350,7 @@ internal static class Problems
         Error(
             OtherClusterCode,
             $"The source's address leads to cluster {found}, but the mirror was started from cluster {expected}.",
-            $"Correct bootstrapServers in {MirrorSourceKeys.Name}, or promote the mirrored topics with --force. If the source was restored, save the records that it lacks with 'raftlog topic copy', delete the copies, and start the mirror again."
+            $"Correct bootstrapServers in {MirrorSourceKeys.Name}, or promote the mirrored topics with --force. If the source was restored, save the records that it lacks with 'raftlog topic copy', delete the copies, and start the mirror again with the earlier --exclude, or with --exclude ''."
         );
 
     internal static MirrorProblem Diverged(string reason) => Error("diverged", reason, CopyAgain);

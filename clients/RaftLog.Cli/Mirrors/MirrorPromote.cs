@@ -87,6 +87,10 @@ internal sealed class MirrorPromote : Verb
                 : receipt.IsApplied ? "done"
                 : "planned"
         );
+        if (receipt.IsApplied && run.Has(_topics))
+            run.Terminal.WriteInfo(
+                "The mirror now excludes these topics. To copy one again after its deletion here, repeat 'raftlog mirror start' with the earlier --exclude, or with --exclude ''."
+            );
         if (obstacle is not null)
             throw new CliException(ExitCode.Conflict, "Nothing was promoted.", Summarize(obstacle), obstacle.Advice);
         if (pending.Count > 0)

@@ -67,6 +67,7 @@ internal sealed class Preflight(
             .. Unmatched(Severity.Warning, "group", mirror.Groups, found.Listed),
             .. found.Problems,
             .. found.Notices,
+            .. source.UsesIam ? [Problems.PoliciesUnknown] : Array.Empty<MirrorProblem>(),
             .. await ListUsersAsync(ct),
             .. await new BrokerComparison(source, services).RunAsync(survey.Metadata, ct),
             .. schemas is null ? [] : await schemas.PreviewAsync(ct),

@@ -29,6 +29,9 @@ internal sealed class SourceCluster : IAsyncDisposable
 
     internal string Name { get; }
 
+    /// <summary>True if IAM policies decide what the mirror sees. No Kafka API lists them.</summary>
+    internal bool UsesIam { get; init; }
+
     internal SourceLeaders Leaders { get; }
 
     /// <summary>
