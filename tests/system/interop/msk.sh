@@ -27,6 +27,8 @@ is_rejected() { ! start_mirror >"$work/rejected" && expect SASL_AUTHENTICATION_F
 check "a wrong secret key is reported" is_rejected
 echo right-key >"$work/secret"
 check "a changed secret key is used without a restart" soon start_mirror
+warns_of_policies() { "$cli" mirror start msk --dry-run -b "$servers" --admin-url "$admin_url" 2>&1 | grep 'IAM policy denies'; }
+check "the dry run says that IAM can hide topics" warns_of_policies
 check "the mirror copies the record" soon expect '^first$' timeout 10 kcat -b "$servers" -C -t orders -e -q
 shows_no_secret() { ! grep -E 'right-key|X-Amz-Signature|aHR0cHM6' "$work/broker.log" "$work/rejected"; }
 check "no key or token is shown" shows_no_secret
