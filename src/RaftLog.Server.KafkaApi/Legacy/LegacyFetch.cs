@@ -31,6 +31,9 @@ internal sealed partial class LegacyFetch(
 {
     private const short TimestampsFromVersion = 2;
 
+    /// <summary>The fraction 0.618 of 2^32.</summary>
+    private const uint GoldenRatio = 0x9E3779B9;
+
     internal async Task<IWireMessage?> RunAsync(LegacyRequest legacy, FetchRequest request)
     {
         var context = legacy.Context;
@@ -79,7 +82,10 @@ internal sealed partial class LegacyFetch(
             .OrderBy(static each => each.Partition.Topic, StringComparer.Ordinal)
             .ThenBy(static each => each.Partition.Partition)
             .ToList();
-        var first = (int)(context.Client.LegacyFetches++ % sorted.Count);
+
+        // Consumers can share a connection. Steps of the golden ratio reach every partition of each.
+        var turn = unchecked(context.Client.LegacyFetches++ * GoldenRatio);
+        var first = (int)((ulong)turn * (ulong)sorted.Count >> 32);
         return [.. sorted[first..], .. sorted[..first]];
     }
 

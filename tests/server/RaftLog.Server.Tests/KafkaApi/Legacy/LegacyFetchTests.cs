@@ -92,6 +92,26 @@ public sealed class LegacyFetchTests(SharedBroker shared) : IClassFixture<Shared
     }
 
     [Fact]
+    public async Task Each_partition_gets_its_turn_from_a_consumer_that_sends_every_second_fetch()
+    {
+        using var client = await ConnectAsync(partitions: 2);
+        var request = Batches.Fetch(_topic, 0, 0);
+        request.Topics = [Batches.Topic(_topic, 0, 0, bytesMax: 10), Batches.Topic(_topic, 1, 0, bytesMax: 10)];
+        await client.ProduceAsync(_topic, Batches.Of("first"), partition: 0);
+        await client.ProduceAsync(_topic, Batches.Of("second"), partition: 1);
+        SortedSet<string> received = [];
+
+        for (var fetch = 0; fetch < 10; fetch++)
+        {
+            var response = await client.RoundTripAsync<FetchRequest, FetchResponse>(request, 1);
+            if (fetch % 2 == 0)
+                received.UnionWith(response.Responses.Single().Partitions.SelectMany(static each => each.Messages()));
+        }
+
+        Assert.Equal(["0:first", "0:second"], received);
+    }
+
+    [Fact]
     public async Task A_record_that_expands_beyond_the_partitions_limit_waits_for_no_turn()
     {
         using var client = await ConnectAsync(partitions: 2);
