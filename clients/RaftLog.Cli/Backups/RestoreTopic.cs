@@ -67,6 +67,9 @@ internal sealed class RestoreTopic : RestoreVerb
         if (replaces)
             await GuessedEndpoint.RequireSameClusterAsync(run, api.Url);
 
+        if (replaces || name == topic)
+            run.Terminal.WriteLines(Clusters.BranchWarning.StopConsumers);
+
         // A replacement is previewed, because it deletes a topic.
         var planned =
             run.IsDryRun || replaces ? await SendAsync(request with { DryRun = true }, describes: true) : null;

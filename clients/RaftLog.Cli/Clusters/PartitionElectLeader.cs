@@ -64,9 +64,7 @@ internal sealed class PartitionElectLeader : Verb
         var row = new Row { { "type", isUnclean ? "unclean" : "preferred" } };
         var wasNeeded = true;
         if (isUnclean)
-            run.Terminal.WriteLines(
-                "Warning: consumers that are not group members, that seek, or that commit explicit offsets must be stopped first, or they can skip new records."
-            );
+            run.Terminal.WriteLines(BranchWarning.StopConsumers);
         var change = new PlannedChange(
             isUnclean
                 ? $"run an unclean election for {what}, which permanently loses the records that only the lost brokers have"
