@@ -33,6 +33,7 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
             throw new TimeoutException($"Not whole: {problem} {view.Describe(Topic)}");
         var acknowledged = await NumberedRecords.ProduceAsync(cluster, Topic, 0, Records);
 
+        await AwaitCommitAtSurvivorAsync(cluster);
         cluster.Kill(Lost);
         foreach (var i in Lost)
             Directory.Move(cluster.DataDir(i), OldDisk(cluster, i));
@@ -74,6 +75,21 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
         );
         if (verdict.HasFailed)
             cluster.KeepWork();
+    }
+
+    /// <summary>The election reports the commit that the survivor knows, which a follower learns late.</summary>
+    private static async Task AwaitCommitAtSurvivorAsync(ChaosCluster cluster)
+    {
+        using var http = new HttpClient();
+        var series = $"raftlog_partition_high_watermark_offset{{topic=\"{Topic}\",partition=\"0\"}} {Records}\n";
+        var metrics = new Uri(cluster.AdminOf(2), "metrics");
+        if (
+            !await Polling.UntilAsync(
+                async () => (await http.GetStringAsync(metrics)).Contains(series, StringComparison.Ordinal),
+                WholeMax
+            )
+        )
+            throw new TimeoutException($"Broker 3 does not report {series}");
     }
 
     /// <summary>
