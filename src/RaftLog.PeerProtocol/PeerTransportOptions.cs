@@ -115,7 +115,7 @@ public sealed record PeerTransportOptions
     /// </summary>
     public TimeSpan SilenceMax { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The timeout of an RPC whose caller has no deadline of its own.</summary>
+    /// <summary>The timeout of <see cref="IPeerCalls.CallAsync"/>.</summary>
     public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The maximum number of concurrent inbound handshakes. Further connections are rejected.</summary>

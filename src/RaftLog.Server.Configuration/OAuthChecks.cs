@@ -80,7 +80,7 @@ internal static class OAuthChecks
             )
                 errors.Add(
                     $"{AdminChecks.OAuth}.nameClaim",
-                    $"is sub, so a user would keep the groups' ACLs and lose the own deny ACLs; set it to {first.OAuth.NameClaim}, as in {first.Path}"
+                    $"is sub, so a user would have another name here, and escape its deny ACLs; set it to {first.OAuth.NameClaim}, as in {first.Path}"
                 );
         }
     }

@@ -4,8 +4,8 @@ using RaftLog.Coordination.Schemas;
 namespace RaftLog.Cli.Schemas;
 
 /// <summary>
-/// The source's versions as the target will store them. No version of the target moves or comes back, so this works
-/// with any product's registry.
+/// The source's versions as the target will store them. No version of the target moves, so this works with any
+/// product's registry.
 /// </summary>
 /// <remarks>
 /// A subject has diverged at its first version number with another id in the target. From there on, the source's
