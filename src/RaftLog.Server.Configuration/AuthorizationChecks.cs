@@ -14,12 +14,18 @@ internal static class AuthorizationChecks
         IEnumerable<string> names = security.Administrator.Name is { } first
             ? [.. security.SuperUsers, first]
             : security.SuperUsers;
-        return names.Select(static name =>
-            name.StartsWith(ClientIdentity.UserPrefix, StringComparison.Ordinal)
-                ? name
-                : ClientIdentity.UserPrefix + name
-        );
+        return names.Select(PrincipalOf);
     }
+
+    /// <summary>
+    /// Returns the administrator's name if only its password makes it a super user. Most realms have an <c>admin</c>,
+    /// who must not inherit that.
+    /// </summary>
+    internal static string? PasswordOnlyUserOf(SecurityOptions security) =>
+        security is { Authorizer: not AuthorizerKind.None, Administrator.Name: { } name }
+        && !security.SuperUsers.Select(PrincipalOf).Contains(PrincipalOf(name))
+            ? name
+            : null;
 
     internal static void AddErrors(BrokerOptions options, ConfigErrors errors)
     {
@@ -73,6 +79,9 @@ internal static class AuthorizationChecks
                 $"listener '{listener.Name}' does not authenticate clients: they are all {ClientIdentity.Anonymous}, and that principal's ACLs apply"
             );
     }
+
+    private static string PrincipalOf(string name) =>
+        name.StartsWith(ClientIdentity.UserPrefix, StringComparison.Ordinal) ? name : ClientIdentity.UserPrefix + name;
 
     /// <summary>
     /// True if the listener's clients can authenticate as a principal other than

@@ -79,6 +79,10 @@ internal sealed class GssapiExchange(KerberosService service, Func<Func<SaslStep
             return Fail(
                 $"no rule of sasl.kerberos.principalRules maps {LoggedId.Of(client)} to a name without / and @"
             );
+        if (_user == service.ReservedUser)
+            return Fail(
+                $"{LoggedId.Of(client)} maps to the name of security.administrator, which bypasses all ACLs; rename the administrator, or add the name to security.superUsers"
+            );
         return proof.Length > 0 ? new SaslStep(proof) : Offer();
     }
 

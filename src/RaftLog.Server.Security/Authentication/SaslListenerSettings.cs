@@ -19,15 +19,25 @@ internal sealed record SaslListenerSettings(IReadOnlyList<string> Mechanisms, Ti
 
     /// <summary>Creates a listener's settings. Returns null if it does not use SASL.</summary>
     /// <param name="index">The listener's index in the configuration.</param>
+    /// <param name="passwordOnlyUser">The user that no Kerberos ticket may map to, or null.</param>
     /// <param name="time">The clock for refreshing the token issuer's keys.</param>
     /// <param name="logger">Logs key changes and read failures.</param>
     /// <exception cref="BrokerStartException">The keytab or the JWKS file is unusable.</exception>
-    internal static SaslListenerSettings? Of(ListenerOptions listener, int index, TimeProvider time, ILogger logger) =>
+    internal static SaslListenerSettings? Of(
+        ListenerOptions listener,
+        int index,
+        string? passwordOnlyUser,
+        TimeProvider time,
+        ILogger logger
+    ) =>
         listener.Security.UsesSasl()
             ? new([.. listener.Sasl.Mechanisms.Select(SaslMechanisms.NameOf)], listener.Sasl.SessionLifetime)
             {
                 Kerberos = listener.Sasl.Mechanisms.Contains(ListenerSaslMechanism.Gssapi)
-                    ? KerberosService.Open(listener.Sasl.Kerberos, $"listeners.{index}.sasl.kerberos")
+                    ? KerberosService.Open(listener.Sasl.Kerberos, $"listeners.{index}.sasl.kerberos") with
+                    {
+                        ReservedUser = passwordOnlyUser,
+                    }
                     : null,
                 Tokens = listener.Sasl.Mechanisms.Contains(ListenerSaslMechanism.OAuthBearer)
                     ? OAuthTokenValidator.Open(listener.Sasl.OAuth, $"listeners.{index}.sasl.oauth", time, logger)

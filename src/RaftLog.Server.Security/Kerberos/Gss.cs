@@ -23,7 +23,9 @@ internal static unsafe partial class Gss
     /// <summary>1.2.840.113554.1.2.1.4</summary>
     private static ReadOnlySpan<byte> HostBasedServiceOid => [0x2A, 0x86, 0x48, 0x86, 0xF7, 0x12, 1, 2, 1, 4];
 
-    /// <summary>Opens the keys of a service, for any host and realm. The caller must release the result.</summary>
+    /// <summary>Opens the keys of a service, for any realm. The caller must release the result.</summary>
+    /// <param name="keytab">The file with the keys.</param>
+    /// <param name="service"><c>NAME@HOST</c>, or only the name for any host.</param>
     /// <exception cref="GssException">The keytab has none.</exception>
     internal static nint AcquireCredential(string keytab, string service)
     {

@@ -11,6 +11,24 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
     /// <summary>The realm of the rule <c>DEFAULT</c>; null for that of the key for which a ticket was issued.</summary>
     internal string? Realm { get; private init; }
 
+    /// <summary>The user that no ticket may map to, or null.</summary>
+    internal string? ReservedUser { get; init; }
+
+    /// <summary>True if the keytab now has a readable key of the service.</summary>
+    /// <param name="host">The host of the key's principal; null for any.</param>
+    internal bool HasKey(string? host = null)
+    {
+        try
+        {
+            RequireKey(Keytab, host is null ? Name : $"{Name}@{host}");
+            return true;
+        }
+        catch (GssException)
+        {
+            return false;
+        }
+    }
+
     /// <param name="options">The validated options.</param>
     /// <param name="section">The options' configuration section.</param>
     /// <exception cref="BrokerStartException">The library is missing, or the keytab is unusable.</exception>
@@ -20,8 +38,7 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
         var keytab = Path.GetFullPath(options.Keytab!);
         try
         {
-            var credential = Gss.AcquireCredential(keytab, options.ServiceName);
-            _ = Gss.ReleaseCredential(out _, ref credential);
+            RequireKey(keytab, options.ServiceName);
             RequireReplayCache(section);
             return new(keytab, options.ServiceName, new(options.PrincipalRules)) { Realm = DefaultRealm.Read() };
         }
@@ -39,6 +56,12 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
                 e
             );
         }
+    }
+
+    private static void RequireKey(string keytab, string service)
+    {
+        var credential = Gss.AcquireCredential(keytab, service);
+        _ = Gss.ReleaseCredential(out _, ref credential);
     }
 
     /// <summary>The library opens its replay cache only for the first ticket, and would reject every one.</summary>

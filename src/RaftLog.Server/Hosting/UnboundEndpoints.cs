@@ -91,7 +91,8 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
         );
         _peerAddress?.EndPoint.Slots = limits.PeerConnections.CreateSlots("peers", metrics.Resources, logger);
         _peerAddress?.EndPoint.IsPolled = SocketTransport.AllowsInlineCompletions;
-        _sasl = [.. options.Listeners.Select((listener, i) => SaslListenerSettings.Of(listener, i, time, logger))];
+        var reserved = AuthorizationChecks.PasswordOnlyUserOf(options.Security);
+        _sasl = [.. options.Listeners.Select((each, i) => SaslListenerSettings.Of(each, i, reserved, time, logger))];
         foreach (var listener in options.Listeners)
             _tls.Add(ListenerTls.Open(listener, _tls.Count, metrics.Certificates.Expire, time, logger));
         if (options.Admin.Tls.Certificate is not null)

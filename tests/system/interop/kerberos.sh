@@ -31,7 +31,7 @@ start_kdc() {
   }
 END
   kdb5_util create -s -P master || return
-  for name in anna billing/app Robot http/localhost; do add_principal "$name" "${name%/*}" || return; done
+  for name in anna admin/laptop billing/app Robot http/localhost; do add_principal "$name" "${name%/*}" || return; done
   add_principal $service broker && launch kdc krb5kdc -n && await kdc accepts_connections "127.0.0.1:$port"
 }
 add_principal() { kadmin.local addprinc -randkey "$1" && kadmin.local ktadd -k "$work/$2.keytab" "$1"; }
@@ -53,7 +53,7 @@ listeners:
       kerberos:
         keytab: $work/$1.keytab
         principalRules: ['RULE:[1:\$1](Robot)/L', 'RULE:[2:\$1/\$2](billing.*)', DEFAULT]
-security: { authorizer: acl, superUsers: [anna] }
+security: { authorizer: acl, superUsers: [anna], administrator: { name: admin, passwordFile: $work/password } }
 END
   launch broker "${@:2}" "$broker" --config "$work/broker.yaml" --set admin.port=0
   await_broker broker
@@ -68,6 +68,7 @@ rdkafka() {
 # rejects PATTERN COMMAND...
 rejects() { ! "${@:2}" >"$work/rejected" 2>&1 && expect "$1" cat "$work/rejected"; }
 
+echo a-password-for-the-test >"$work/password"
 require "the KDC starts" start_kdc
 require "the broker starts" start_kerberos broker
 require "anna gets a ticket" sign_in anna
@@ -104,6 +105,8 @@ is_mapped() { sign_in Robot && ! raftlog topic create other && grep -q 'User:rob
 check "a rule maps a principal to a user, whose ACLs apply" is_mapped
 has_no_name() { sign_in billing/app && rejects 'no rule .* maps billing/app@RAFTLOG.TEST' raftlog topic list; }
 check "a principal without a simple name is rejected" has_no_name
+is_no_administrator() { sign_in admin/laptop && rejects 'maps to the name of security.administrator' raftlog topic list; }
+check "a principal with the administrator's name is rejected" is_no_administrator
 check "a missing ticket is named as the cause" rejects 'no Kerberos ticket' env KRB5CCNAME="$work/none" "$cli" topic list -b "$bootstrap" --sasl-mechanism GSSAPI
 
 require "anna gets a ticket" sign_in anna
