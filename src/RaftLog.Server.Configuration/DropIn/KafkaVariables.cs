@@ -1,5 +1,6 @@
 using System.Globalization;
 using RaftLog.Configs;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Configuration.DropIn;
 
@@ -33,6 +34,13 @@ internal sealed class KafkaVariables
         ("network.connectionsMax", [BrokerConfigs.MaxConnections]),
         ("network.connectionsPerIpMax", [BrokerConfigs.MaxConnectionsPerIp]),
         ("network.idleTimeout", [BrokerConfigs.ConnectionsMaxIdleMs]),
+    ];
+
+    private static readonly string[] AclAuthorizers =
+    [
+        "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "kafka.security.authorizer.AclAuthorizer",
+        "kafka.security.auth.SimpleAclAuthorizer",
     ];
 
     private readonly KafkaEnvironment _environment;
@@ -98,6 +106,7 @@ internal sealed class KafkaVariables
                 "",
                 "secures the controller listener; RaftLog needs cluster.listener.tls or cluster.secretFile for that: set one"
             );
+        WarnOfDefaultMechanisms(options);
         KafkaProtections.AddErrors(_environment, options, _errors);
         if (_environment.Unused.Count > 0)
             _warnings.Add($"these variables are ignored: {string.Join(", ", _environment.Unused)}");
@@ -111,6 +120,17 @@ internal sealed class KafkaVariables
     {
         if (_errors.ExactOriginOf("network.requestMemoryMax") is null)
             network.RequestMemoryMax = Math.Max(network.RequestMemoryMax, network.RequestBytesMax);
+    }
+
+    private void WarnOfDefaultMechanisms(BrokerOptions options)
+    {
+        foreach (var (index, listener) in options.Listeners.Index())
+        {
+            if (listener.Security.UsesSasl() && _errors.ExactOriginOf($"listeners.{index}.sasl.mechanisms") is null)
+                _warnings.Add(
+                    $"listener '{listener.Name}' does not offer GSSAPI, which is Kafka's default; set KAFKA_SASL_ENABLED_MECHANISMS"
+                );
+        }
     }
 
     private static bool IsSwitchedOn(IReadOnlyList<KeyValuePair<string, string>> variables, ConfigErrors errors)
@@ -137,10 +157,6 @@ internal sealed class KafkaVariables
         _overrides.Apply(key, value, variable.Origin);
     }
 
-    /// <summary>
-    /// Applies a section's configs. A topic config's broker-level default has a different name and sometimes a
-    /// different unit, such as <c>log.retention.hours</c>.
-    /// </summary>
     /// <summary>Kafka's default of -1 stands for a generated id, and here for the default of <c>node.id</c>.</summary>
     private void IgnoreGeneratedBrokerId()
     {
@@ -148,6 +164,10 @@ internal sealed class KafkaVariables
             _environment.Ignore(BrokerConfigs.BrokerId);
     }
 
+    /// <summary>
+    /// Applies a section's configs. A topic config's broker-level default has a different name and sometimes a
+    /// different unit, such as <c>log.retention.hours</c>.
+    /// </summary>
     private void ApplyConfigs(KafkaConfigsKey section)
     {
         foreach (var config in section.ConfigNames)
@@ -233,6 +253,10 @@ internal sealed class KafkaVariables
         if (_environment.Take(BrokerConfigs.AuthorizerClassName) is not { } authorizer)
             return;
         _overrides.Apply("security.authorizer", "acl", authorizer.Origin);
+        if (!AclAuthorizers.Contains(authorizer.Value))
+            _warnings.Add(
+                $"{authorizer.Origin.Text}: the policies of {authorizer.Value} are not enforced, because RaftLog authorizes only with ACLs; add them with raftlog acl add"
+            );
         Set("security.superUsers", "super.users");
         Set("security.allowEveryoneIfNoAcl", BrokerConfigs.AllowEveryoneIfNoAclFound);
     }

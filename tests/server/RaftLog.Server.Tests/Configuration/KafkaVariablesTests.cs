@@ -220,6 +220,15 @@ public class KafkaVariablesTests
         Assert.Equal(ErrorCode.TopicDeletionDisabled, Assert.Single(response.Responses).ErrorCode);
     }
 
+    [Theory]
+    [InlineData(
+        "KAFKA_AUTHORIZER_CLASS_NAME=org.acme.Ranger KAFKA_SUPER_USERS=ANONYMOUS",
+        "org.acme.Ranger are not enforced"
+    )]
+    [InlineData("KAFKA_LISTENERS=SASL_PLAINTEXT://127.0.0.1:9092", "does not offer GSSAPI")]
+    public void Security_that_differs_from_Kafka_causes_a_warning(string variables, string expected) =>
+        Assert.Contains(expected, Assert.Single(Valid(variables).Warnings), StringComparison.Ordinal);
+
     [Fact]
     public async Task An_authorizer_that_allows_everyone_needs_no_super_user()
     {
