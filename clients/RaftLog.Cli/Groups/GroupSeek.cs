@@ -204,9 +204,7 @@ internal sealed class GroupSeek : Verb
             )
                 is { } problem
         )
-            run.Terminal.WriteInfo(
-                $"Warning: the group may skip new records of topic {topic}. {problem} Seek by offset."
-            );
+            run.Terminal.WriteInfo($"Warning: {TrimByTime.ResetWarning(topic, problem)}");
         return from target in targets
             let name = new TopicPartition(topic, target.Key)
             let position = committed.GetValueOrDefault(name)

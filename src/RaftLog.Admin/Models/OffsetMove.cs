@@ -51,7 +51,13 @@ internal enum OffsetResetTarget
 /// <param name="IsApplied">False after a dry run.</param>
 /// <param name="Obstacle">After a dry run, the reason that the reset would currently be rejected, if any.</param>
 /// <param name="Partitions">The effect on each partition.</param>
-internal sealed record MoveEffect(bool IsApplied, string? Obstacle, IReadOnlyList<MovedOffset> Partitions);
+/// <param name="Warning">Set if a reset by time passes over records without a timestamp.</param>
+internal sealed record MoveEffect(
+    bool IsApplied,
+    string? Obstacle,
+    IReadOnlyList<MovedOffset> Partitions,
+    string? Warning = null
+);
 
 /// <summary>The effect of an offset reset on one partition.</summary>
 /// <param name="Partition">The partition.</param>

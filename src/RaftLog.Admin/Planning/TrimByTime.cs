@@ -13,6 +13,10 @@ internal static class TrimByTime
     /// <summary>The factor by which the search before a cut widens while it finds only markers and gaps.</summary>
     private const int SearchGrowth = 16;
 
+    /// <summary>A group's reset by time skips such records, which is only a warning, because it can be undone.</summary>
+    internal static string ResetWarning(string topic, string problem) =>
+        $"The group may skip new records of topic {topic}. {problem} Reset it by offset.";
+
     /// <param name="cuts">The planned trim.</param>
     /// <param name="readLastTimestamps">
     /// Returns the timestamp of the last record in each range that has one; null if the records cannot be read.

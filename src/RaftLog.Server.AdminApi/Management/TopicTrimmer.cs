@@ -24,8 +24,8 @@ internal static class TopicTrimmer
         TopicChanges.RequireId(topic, trim.TopicId);
         RequireTrimmable(request, topic);
         var effects = await PlanAsync(request, trim, topic, SelectPartitions(trim, topic));
-        if (trim.Before is TrimTarget.Time)
-            await RequireTimestampsAsync(request, topic, effects);
+        if (trim.Before is TrimTarget.Time && await UntimedRecords.FindAsync(request, topic, effects) is { } problem)
+            throw ApiException.Conflict(ErrorCode.PolicyViolation, $"{problem} {TrimByTime.Remedy}");
         if (trim.DryRun)
             return new TrimEffect(IsApplied: false, effects);
 
@@ -120,43 +120,6 @@ internal static class TopicTrimmer
                 );
             return new LogRange(starts[partition], end).TrimBefore(partition, requested);
         });
-    }
-
-    private static async Task RequireTimestampsAsync(ApiRequest request, TopicImage topic, List<TrimmedPartition> cuts)
-    {
-        var problem = await TrimByTime.FindProblemAsync(
-            cuts,
-            ranges => ReadLastTimestampsAsync(request, topic, ranges),
-            async timeMs =>
-                await Leaders.RequireOffsetsAsync(request, topic, cuts.ConvertAll(static cut => cut.Partition), timeMs)
-        );
-        if (problem is not null)
-            throw ApiException.Conflict(ErrorCode.PolicyViolation, $"{problem} {TrimByTime.Remedy}");
-    }
-
-    private static async Task<Dictionary<int, long>?> ReadLastTimestampsAsync(
-        ApiRequest request,
-        TopicImage topic,
-        Dictionary<int, LogRange> ranges
-    )
-    {
-        Dictionary<int, long> last = [];
-        try
-        {
-            foreach (var (partition, range) in ranges)
-            {
-                await foreach (
-                    var record in RecordCursor.ReadAllAsync(request, topic, partition, range, isReadCommitted: false)
-                )
-                    last[partition] = record.Timestamp.Value;
-            }
-        }
-        catch (ApiException)
-        {
-            return null;
-        }
-
-        return last;
     }
 
     /// <returns>The partitions whose trim the leader did not acknowledge.</returns>

@@ -30,12 +30,13 @@ internal static class OffsetResetter
         ];
         var group = await DescribedGroup.FindAsync(request);
         var effects = await PlanAsync(request, reset, group, topic, partitions);
+        var warning = reset.To == OffsetResetTarget.Time ? await FindUntimedAsync(request, topic, effects) : null;
         var obstacle =
             group.Members.Count == 0
                 ? null
                 : $"Group '{request.Name}' has {(group.Members.Count == 1 ? "a member" : $"{group.Members.Count} members")}, whose commits would overwrite the reset. Stop its consumers first.";
         if (reset.DryRun)
-            return new MoveEffect(IsApplied: false, obstacle, effects);
+            return new MoveEffect(IsApplied: false, obstacle, effects, warning);
         if (obstacle is not null)
             throw new ApiException(StatusCodes.Status409Conflict, ErrorCode.NonEmptyGroup, obstacle);
 
@@ -67,7 +68,17 @@ internal static class OffsetResetter
                 );
         return error != ErrorCode.None
             ? throw ApiException.Of(error, "The offsets cannot be reset")
-            : new MoveEffect(IsApplied: true, null, effects);
+            : new MoveEffect(IsApplied: true, null, effects, warning);
+    }
+
+    private static async Task<string?> FindUntimedAsync(ApiRequest request, TopicImage topic, List<MovedOffset> effects)
+    {
+        var cuts = effects.ConvertAll(static each =>
+            new LogRange(each.StartOffset.Value, each.EndOffset.Value).TrimBefore(each.Partition, each.After.Value)
+        );
+        return await UntimedRecords.FindAsync(request, topic, cuts) is { } problem
+            ? TrimByTime.ResetWarning(topic.Name, problem)
+            : null;
     }
 
     private static void Validate(OffsetMove reset)

@@ -329,6 +329,7 @@ export interface Redrive {
 
 export interface OffsetReset {
     obstacle: string | null;
+    warning: string | null;
     partitions: {
         partition: number;
         before: Long | null;

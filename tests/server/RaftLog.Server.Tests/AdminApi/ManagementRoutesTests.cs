@@ -71,14 +71,20 @@ public sealed class ManagementRoutesTests(SharedCluster cluster)
     }
 
     [Fact]
-    public async Task A_trim_by_time_keeps_records_without_a_timestamp()
+    public async Task A_trim_by_time_keeps_records_without_a_timestamp_and_a_reset_warns_of_them()
     {
         await cluster.CreateAsync("m-untimed");
         await cluster.ProduceAsync("m-untimed", 0, new RecordBatchBuilder().Append(-1, default, "new"u8).ToArray());
+        await cluster.CommitAsync("m-untimed", "m-untimed", 0);
 
         var reply = await Api.SettledAsync("topics/m-untimed/trim", """{"before":"time","value":1000}""");
+        var reset = await Api.PostAsync<MoveEffect>(
+            "groups/m-untimed/offsets",
+            """{"topic":"m-untimed","to":"time","value":1000,"dryRun":true}"""
+        );
 
         reply.AssertProblem(409, "has no timestamp");
+        Assert.Contains("has no timestamp", reset.Warning, StringComparison.Ordinal);
     }
 
     [Fact]

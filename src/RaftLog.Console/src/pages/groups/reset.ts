@@ -69,6 +69,7 @@ export class ResetOffsetsDialog extends PreviewDialog<OffsetReset> {
             </div>
             <p role="status">${reset ? effectOf(reset) : nothing}</p>
             ${reset ? html`<div class="card preview">${table(changes, reset.partitions, whole)}</div>` : nothing}
+            ${reset?.warning ? notice('warn', visible(reset.warning)) : nothing}
             ${reset?.obstacle ? notice('warn', visible(reset.obstacle)) : nothing}
         `;
     }
