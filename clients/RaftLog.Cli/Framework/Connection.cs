@@ -15,6 +15,7 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
     private RaftLogClientOptions? _clientOptions;
+    private SaslOptions? _httpCredentials;
     private RaftLogClient? _client;
 
     internal ConnectionSettings Settings => settings;
@@ -74,13 +75,23 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
     internal async Task<AdminEndpoint> OpenAdminAsync(Uri? url = null)
     {
         url ??= settings.AdminUrl;
-        var sasl = (await ClientOptionsAsync()).Sasl;
+        var sasl = await HttpCredentialsAsync();
 
         // Unlike SCRAM, HTTP Basic authentication sends the password in clear text.
         var maySendPassword =
             url.Scheme == Uri.UriSchemeHttps || url.IsLoopback || settings.IsEnabled(Options.AllowUnencryptedSecrets);
         return new AdminEndpoint(url, ReadTls(), maySendPassword ? sasl : null);
     }
+
+    /// <summary>
+    /// Returns the credentials for the admin endpoint and the schema registry. These accept no Kerberos ticket, so a
+    /// Kerberos user may also have a password or a token.
+    /// </summary>
+    /// <exception cref="CliException">A secret is missing.</exception>
+    internal async Task<SaslOptions?> HttpCredentialsAsync() =>
+        _httpCredentials ??= settings is { Mechanism: SaslMechanism.Gssapi, ImpliedMechanism: { } other }
+            ? await ReadSaslAsync(other)
+            : (await ClientOptionsAsync()).Sasl;
 
     public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? ValueTask.CompletedTask;
 

@@ -85,10 +85,14 @@ internal sealed class ConnectionSettings
 
     /// <summary>The SASL mechanism, or null if SASL is not used.</summary>
     internal SaslMechanism? Mechanism =>
-        this[_options.SaslMechanism] is { } name ? Mechanisms[name]
-        : this[_options.SaslUser] is not null ? SaslMechanism.ScramSha512
+        this[_options.SaslMechanism] is { } name
+            ? Mechanisms[name]
+            : ImpliedMechanism ?? (this[_options.SaslKerberosServiceName] is not null ? SaslMechanism.Gssapi : null);
+
+    /// <summary>The default mechanism of the configured user or token, or null if there is neither.</summary>
+    internal SaslMechanism? ImpliedMechanism =>
+        this[_options.SaslUser] is not null ? SaslMechanism.ScramSha512
         : this[_options.SaslTokenFile] is not null ? SaslMechanism.OAuthBearer
-        : this[_options.SaslKerberosServiceName] is not null ? SaslMechanism.Gssapi
         : null;
 
     /// <summary>The setting's value, or null if unset. Paths are absolute.</summary>

@@ -81,7 +81,7 @@ internal sealed class StandbyTopics(Invocation run, ResourcePlan plan)
             // The admin API accepts no Kerberos ticket, so even an administrator would delete a standby's copies.
             if (pruned.Count > 0 && (await run.ConnectAsync()).Options.Sasl?.Mechanism == SaslMechanism.Gssapi)
                 plan.Errors.Add(
-                    $"topics: --prune would delete {Phrases.List(pruned)}, but a Kerberos user cannot check whether a mirror has copied them. Use a password or a token, or run 'raftlog topic delete'."
+                    $"topics: --prune would delete {Phrases.List(pruned)}, but a Kerberos user cannot check whether a mirror has copied them. Add --sasl-user or --sasl-token-file, or run 'raftlog topic delete'."
                 );
             else
                 run.Terminal.WriteLines(

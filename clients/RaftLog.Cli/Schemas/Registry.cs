@@ -69,7 +69,7 @@ internal sealed class Registry : RemoteRegistry, IDisposable
             run.Terminal.WriteLines(
                 $"warning: The schema registry {url} (from {settings.All[setting].Source}) was configured for other brokers than {settings.BootstrapServers}. If it is the wrong registry, use --schema-registry-url."
             );
-        return new(run, await cluster.OpenAdminAsync(url), (await cluster.ClientOptionsAsync()).Sasl);
+        return new(run, await cluster.OpenAdminAsync(url), await cluster.HttpCredentialsAsync());
     }
 
     internal Task<JsonElement> SendAsync(HttpMethod method, string path, JsonNode? body = null) =>
