@@ -235,6 +235,7 @@ public sealed class BrokerServer : IAsyncDisposable
             await node.ConnectAsync(cancellationToken);
             var unbound = await endpointsTask;
             node.ListenersWithoutKeys = unbound.ListenersWithoutKeys;
+            node.UnusableKeytabs = unbound.UnusableKeytabs;
             var endpoints = await unbound.BindAsync(node.Network, cancellationToken);
             node.Limits.Report(node.Logger);
             try

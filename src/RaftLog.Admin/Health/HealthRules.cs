@@ -232,6 +232,13 @@ internal static class HealthRules
                 "Install a renewed certificate in the files of that section. The broker reloads them without a restart.",
                 id
             ),
+            { Name: "keytabs" } => new(
+                Severity.Error,
+                ProblemCodes.Keytab,
+                $"Kerberos authentication fails on broker {id}: {check.Detail}.",
+                "Restore the file, and list its keys with 'klist -k'. The broker needs no restart.",
+                id
+            ),
             { Name: "metadata" } => new(
                 Severity.Warning,
                 ProblemCodes.MetadataUnsound,

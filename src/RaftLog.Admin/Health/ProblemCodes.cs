@@ -13,6 +13,7 @@ internal static class ProblemCodes
     internal const string DefaultsDiffer = "defaultsDiffer";
     internal const string DiskFull = "diskFull";
     internal const string DiskLow = "diskLow";
+    internal const string Keytab = "keytab";
     internal const string TieringFails = "tieringFails";
     internal const string DiskNearlyFull = "diskNearlyFull";
     internal const string DiskOffline = "diskOffline";

@@ -114,6 +114,9 @@ internal sealed class BrokerNode
     /// <summary>Returns the listeners that offer OAUTHBEARER, but have no signing keys. Set at startup.</summary>
     internal Func<List<string>> ListenersWithoutKeys { get; set; } = static () => [];
 
+    /// <summary>Returns the keytabs that have no readable key of their service. Set at startup.</summary>
+    internal Func<List<string>> UnusableKeytabs { get; set; } = static () => [];
+
     /// <inheritdoc cref="NodeDependencies.OwnsProcess"/>
     internal bool OwnsProcess { get; }
 

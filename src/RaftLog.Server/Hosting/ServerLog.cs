@@ -33,6 +33,13 @@ internal static partial class ServerLog
     )]
     internal static partial void CertificateForOthers(ILogger logger, string listener, string host, int index);
 
+    [LoggerMessage(
+        4065,
+        LogLevel.Warning,
+        "Listener {Listener} advertises {Host}, but its keytab has no key of {Service}/{Host}: Kerberos authentication will fail in most clients. Add that principal to the keytab, or advertise a host that it has"
+    )]
+    internal static partial void KeytabForOthers(ILogger logger, string listener, string host, string service);
+
     [LoggerMessage(4490, LogLevel.Debug, "HTTP request finished: {Method} {Path} returned {Status}")]
     internal static partial void HttpRequestFinished(ILogger logger, string method, PathString path, int status);
 }

@@ -143,6 +143,9 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
                 .Select(static each => each.Name),
         ];
 
+    public List<string> UnusableKeytabs() =>
+        [.. from each in _sasl let kerberos = each?.Kerberos where kerberos?.HasKey() == false select kerberos.Keytab];
+
     public async Task<Endpoints> BindAsync(IPeerNetwork? network, CancellationToken cancellationToken)
     {
         _network = network;
@@ -159,6 +162,8 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
         {
             if (_tls[i]?.MatchesHostname(advertised[i].Host) == false)
                 ServerLog.CertificateForOthers(logger, advertised[i].Listener, advertised[i].Host, i);
+            if (_sasl[i]?.Kerberos is { } kerberos && !kerberos.HasKey(advertised[i].Host))
+                ServerLog.KeytabForOthers(logger, advertised[i].Listener, advertised[i].Host, kerberos.Name);
         }
 
         var peer = network is null

@@ -100,6 +100,13 @@ mirrors() {
     soon expect '^first$' timeout 10 kcat -b "$servers" -C -t orders -e -q && stop standby
 }
 check "a mirror authenticates at its source with a keytab" mirrors
+await_broker broker
+
+echo 'topics: {}' >"$work/empty.yaml"
+prune() { raftlog cluster apply "$work/empty.yaml" --prune --dry-run --admin-url "$admin_url" "$@"; }
+check "a prune that cannot list the mirrors is rejected" rejects 'a Kerberos user cannot check' prune
+check "a Kerberos user's password opens the admin endpoint" \
+  raftlog mirror status --admin-url "$admin_url" --sasl-user admin --sasl-password-file "$work/password"
 
 is_mapped() { sign_in Robot && ! raftlog topic create other && grep -q 'User:robot ' "$work/broker.log"; }
 check "a rule maps a principal to a user, whose ACLs apply" is_mapped
@@ -126,9 +133,10 @@ check "a rotated keytab serves new and earlier tickets, without a restart" rotat
 has_empty_keytab() {
   mv "$work/broker.keytab" "$work/good.keytab" && : >"$work/broker.keytab" &&
     rejects NETWORK_EXCEPTION raftlog topic list && soon grep -q 'broker.keytab has no readable key' "$work/broker.log" &&
+    expect 'keytab .* has no readable key' curl -s "$admin_url/readyz?verbose" &&
     mv "$work/good.keytab" "$work/broker.keytab" && raftlog topic list
 }
-check "an empty keytab is logged, and clients get a retriable error" has_empty_keytab
+check "an empty keytab is logged and reported, and clients get a retriable error" has_empty_keytab
 loses_replay_cache() {
   mkdir "$work/cache" && start_kerberos broker env KRB5RCACHEDIR="$work/cache" && rm -r "$work/cache" &&
     rejects NETWORK_EXCEPTION raftlog topic list && mkdir "$work/cache" && raftlog topic list
@@ -136,6 +144,11 @@ loses_replay_cache() {
 check "a replay cache that fails later gives clients a retriable error" loses_replay_cache
 has_stale_keytab() { start_kerberos stale && rejects 'another key version' raftlog topic list; }
 check "a keytab without the current key is named as the cause" has_stale_keytab
+has_other_host() {
+  ! grep -q 'keytab has no key of' "$work/broker.log" && add_principal kafka/other.test other && start_kerberos other &&
+    grep -q 'keytab has no key of kafka/localhost' "$work/broker.log"
+}
+check "the keytab of another host causes a warning" has_other_host
 check "a keytab without the service's key stops the start" rejects 'kerberos.keytab: .* has no readable key of kafka/HOST' \
   timeout 30 "$broker" --config "$work/broker.yaml" --set listeners.0.sasl.kerberos.keytab="$work/anna.keytab" --set node.dataDir="$work/unused"
 needs_replay_cache() {

@@ -55,6 +55,8 @@ internal sealed class SimulatedEndpoints : IUnboundEndpoints
 
     public List<string> ListenersWithoutKeys() => [];
 
+    public List<string> UnusableKeytabs() => [];
+
     public Task<Endpoints> BindAsync(IPeerNetwork? network, CancellationToken cancellationToken)
     {
         IsListening = true;
