@@ -35,7 +35,9 @@ public sealed class TestCluster : IAsyncDisposable
         _brokers = new EmbeddedBroker[nodes];
         for (var i = 0; i < nodes; i++)
         {
-            var node = new ClusterNodeSettings(i + 1, Seeds: nodes == 1 ? 0 : nodes, self => _network.Open(self))
+            var node = new ClusterNodeSettings(i + 1, Seeds: nodes == 1 ? 0 : nodes, self =>
+                _network.Open(self, TimeProvider.System)
+            )
             {
                 Time = Time,
                 ApplyDefaults = ApplyDefaults,

@@ -227,26 +227,7 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public async Task<ReadOnlyMemory<byte>> CallAsync(
-        NodeId to,
-        byte kind,
-        ReadOnlyMemory<byte> request,
-        CancellationToken cancellationToken
-    )
-    {
-        using var deadline = new CancellationTokenSource(_context.Options.CallTimeout, _context.Options.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        try
-        {
-            return await CallUntilAsync(to, kind, request, either.Token);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new PeerCallException(
-                $"Node {to} did not respond within the timeout of {_context.Options.CallTimeout.TotalMilliseconds:F0} ms."
-            );
-        }
-    }
+    public TimeProvider Time => _context.Options.Time;
 
     /// <inheritdoc/>
     public async Task<ReadOnlyMemory<byte>> CallUntilAsync(

@@ -115,9 +115,6 @@ public sealed record PeerTransportOptions
     /// </summary>
     public TimeSpan SilenceMax { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The timeout of <see cref="IPeerCalls.CallAsync"/>.</summary>
-    public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(30);
-
     /// <summary>The maximum number of concurrent inbound handshakes. Further connections are rejected.</summary>
     public int PendingHandshakesMax { get; init; } = 256;
 
@@ -148,10 +145,7 @@ public sealed record PeerTransportOptions
         Require(AppendBytesMax > 0 && FrameBytesMax >= 1 << 16, nameof(FrameBytesMax));
         Require(ReconnectDelayMin > TimeSpan.Zero && ReconnectDelayMax >= ReconnectDelayMin, nameof(ReconnectDelayMax));
         Require(PingInterval > TimeSpan.Zero && SilenceMax > PingInterval, nameof(SilenceMax));
-        Require(
-            ConnectTimeout > TimeSpan.Zero && HandshakeTimeout > TimeSpan.Zero && CallTimeout > TimeSpan.Zero,
-            nameof(ConnectTimeout)
-        );
+        Require(ConnectTimeout > TimeSpan.Zero && HandshakeTimeout > TimeSpan.Zero, nameof(ConnectTimeout));
         Require(PendingHandshakesMax > 0 && CallsInProgressMax > 0, nameof(PendingHandshakesMax));
     }
 

@@ -16,7 +16,7 @@ internal sealed record CoordinatorServices
     /// <summary>By default, reads only the partitions that this broker leads.</summary>
     public LeaderOffsetFetcher HighWatermarks
     {
-        get => field ??= new(Cluster, Partitions, new NoPeerCalls());
+        get => field ??= new(Cluster, Partitions, new NoPeerCalls(Time));
         init;
     }
 

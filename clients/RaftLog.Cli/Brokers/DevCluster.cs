@@ -60,7 +60,7 @@ internal sealed class DevCluster : IAsyncDisposable
             {
                 LoggerFactory = new TerminalLog(terminal, level, $"broker {broker.Node.Id}: "),
                 BrokersInProcess = options.Count,
-                OpenPeerNetwork = self => peers.Open(self),
+                OpenPeerNetwork = self => peers.Open(self, TimeProvider.System),
             };
             try
             {

@@ -24,12 +24,13 @@ internal sealed class MemoryPeers(IPeerWire? wire = null)
     internal ConcurrentDictionary<Traffic, long> Messages { get; } = [];
 
     /// <param name="self">The connecting broker.</param>
+    /// <param name="time">The clock for the timeouts of its calls.</param>
     /// <param name="isImpostor">
     /// True for a second broker with a duplicate id. It can send, but messages to that id go to the first broker.
     /// </param>
-    internal IPeerNetwork Open(PeerIdentity self, bool isImpostor = false)
+    internal IPeerNetwork Open(PeerIdentity self, TimeProvider time, bool isImpostor = false)
     {
-        var port = new Port(this, self);
+        var port = new Port(this, self, time);
         if (!isImpostor)
             _ports[self.Node] = port;
         return port;
@@ -78,7 +79,7 @@ internal sealed class MemoryPeers(IPeerWire? wire = null)
         PartitionGroup,
     }
 
-    private sealed class Port(MemoryPeers network, PeerIdentity self) : IPeerNetwork
+    private sealed class Port(MemoryPeers network, PeerIdentity self, TimeProvider time) : IPeerNetwork
     {
         private readonly CancellationTokenSource _closed = new();
         private readonly ConcurrentDictionary<NodeId, Guid> _acceptedIncarnations = [];
@@ -186,26 +187,21 @@ internal sealed class MemoryPeers(IPeerWire? wire = null)
                 );
         }
 
-        public Task<ReadOnlyMemory<byte>> CallUntilAsync(
+        public TimeProvider Time => time;
+
+        public async Task<ReadOnlyMemory<byte>> CallUntilAsync(
             NodeId to,
             byte kind,
             ReadOnlyMemory<byte> request,
             CancellationToken deadline
-        ) => CallAsync(to, kind, request, deadline);
-
-        public async Task<ReadOnlyMemory<byte>> CallAsync(
-            NodeId to,
-            byte kind,
-            ReadOnlyMemory<byte> request,
-            CancellationToken cancellationToken
         )
         {
-            await network._wire.TravelAsync(Self.Node, to).WaitAsync(cancellationToken);
+            await network._wire.TravelAsync(Self.Node, to).WaitAsync(deadline);
             if (network.Reach(this, to, isCall: true) is not { } port)
                 throw new PeerCallException("connection refused");
             network.Calls.AddOrUpdate((PeerCallKind)kind, 1, static (_, n) => n + 1);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(
-                cancellationToken,
+                deadline,
                 port._closed.Token,
                 _closed.Token
             );
@@ -220,7 +216,7 @@ internal sealed class MemoryPeers(IPeerWire? wire = null)
                     ? throw new PeerCallException("connection reset")
                     : response;
             }
-            catch (Exception e) when (e is not PeerCallException && !cancellationToken.IsCancellationRequested)
+            catch (Exception e) when (e is not PeerCallException && !deadline.IsCancellationRequested)
             {
                 throw new PeerCallException(e.Message, e);
             }

@@ -34,6 +34,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     )
     {
         var logger = loggers.CreateLogger("RaftLog.Transport");
+        Time = time;
         _secret = options.SecretFile is { } file ? new(file, options.SecretOverlap, time, logger) : null;
         _tls = PeerTls.Open(options.Listener.Tls, certificates.Expire, time, logger);
         _options = limits.Memory.Apply(
@@ -146,15 +147,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     public void SendQuiesce(NodeId to, QuiesceStep step, in QuiescePoint point) =>
         _transport?.SendQuiesce(to, step, point);
 
-    public Task<ReadOnlyMemory<byte>> CallAsync(
-        NodeId to,
-        byte kind,
-        ReadOnlyMemory<byte> request,
-        CancellationToken cancellationToken
-    ) =>
-        _transport is { } transport
-            ? transport.CallAsync(to, kind, request, cancellationToken)
-            : Task.FromException<ReadOnlyMemory<byte>>(NotStarted());
+    public TimeProvider Time { get; }
 
     public Task<ReadOnlyMemory<byte>> CallUntilAsync(
         NodeId to,

@@ -182,7 +182,7 @@ internal sealed class BrokerNode
     /// </summary>
     internal Administrator? Administrator { get; private init; }
 
-    internal IPeerCalls PeerCalls => (IPeerCalls?)_network ?? new NoPeerCalls();
+    internal IPeerCalls PeerCalls => (IPeerCalls?)_network ?? new NoPeerCalls(Time);
 
     /// <summary>The other brokers; null for a standalone broker.</summary>
     internal PeerDirectory? Peers { get; }

@@ -33,7 +33,11 @@ internal sealed record HandlerServices
     public LeaderOffsetFetcher LeaderOffsets => new(Cluster, Partitions, Peers);
 
     /// <summary>Calls other brokers. By default there are none.</summary>
-    public IPeerCalls Peers { get; init; } = new NoPeerCalls();
+    public IPeerCalls Peers
+    {
+        get => field ??= new NoPeerCalls(Time);
+        init;
+    }
 
     public required IAuthorizer Authorizer { get; init; }
 

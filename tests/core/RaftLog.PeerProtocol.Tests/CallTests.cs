@@ -142,13 +142,7 @@ public class CallTests
     public async Task A_call_with_its_own_deadline_outlasts_the_timeout()
     {
         var time = new FakeTimeProvider();
-        await using var a = await TestPeer.StartAsync(1, configure: options =>
-            options with
-            {
-                CallTimeout = TimeSpan.FromMilliseconds(100),
-                Time = time,
-            }
-        );
+        await using var a = await StartWithClockAsync(time);
         await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
         var mayAnswer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -159,7 +153,7 @@ public class CallTests
         };
 
         var call = a.Transport.CallUntilAsync(b.Node, 1, default, Token);
-        time.Advance(a.Options.CallTimeout);
+        time.Advance(PeerCalls.Timeout);
         mayAnswer.SetResult();
 
         Assert.Equal(1, (await call).Span[0]);
@@ -169,13 +163,7 @@ public class CallTests
     public async Task Cancelling_a_call_keeps_the_connection_open()
     {
         var time = new FakeTimeProvider();
-        await using var a = await TestPeer.StartAsync(1, configure: options =>
-            options with
-            {
-                CallTimeout = TimeSpan.FromMilliseconds(100),
-                Time = time,
-            }
-        );
+        await using var a = await StartWithClockAsync(time);
         await using var b = await TestPeer.StartAsync(2);
         await TestPeer.ConnectAsync(a, b);
         var mayAnswer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -191,13 +179,16 @@ public class CallTests
         await impatient.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
         var unanswered = a.Transport.CallAsync(b.Node, 2, default, Token);
-        time.Advance(a.Options.CallTimeout);
+        time.Advance(PeerCalls.Timeout);
         var late = await Assert.ThrowsAsync<PeerCallException>(() => unanswered);
         mayAnswer.SetResult();
         var response = await a.Transport.CallAsync(b.Node, 3, default, Token);
 
-        Assert.Contains("did not respond within the timeout of 100 ms", late.Message, StringComparison.Ordinal);
+        Assert.Contains("did not respond within the timeout of 30 s", late.Message, StringComparison.Ordinal);
         Assert.Equal(3, response.Span[0]);
         Assert.Equal(0, a.Status.Reconnects);
     }
+
+    private static Task<TestPeer> StartWithClockAsync(TimeProvider time) =>
+        TestPeer.StartAsync(1, configure: options => options with { SilenceMax = 2 * PeerCalls.Timeout, Time = time });
 }

@@ -188,7 +188,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
                     alter?.Invoke(options);
                 },
             },
-            new ClusterNodeSettings(id, _seeds, self => Network.Open(self)) { Disk = disk }
+            new ClusterNodeSettings(id, _seeds, self => Network.Open(self, TimeProvider.System)) { Disk = disk }
         );
 }
 

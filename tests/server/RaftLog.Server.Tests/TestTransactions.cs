@@ -16,7 +16,7 @@ internal static class TestTransactions
         return new TransactionService(
             services,
             groups,
-            new NoPeerCalls(),
+            new NoPeerCalls(TimeProvider.System),
             services.Time,
             new TransactionMetrics(Metrics.WithCustomRegistry(registry), registry)
         );

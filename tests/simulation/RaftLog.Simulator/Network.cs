@@ -50,7 +50,7 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
 
     internal IPeerTransport Of(Node node) => new Link(this, node);
 
-    internal IPeerCalls CallsOf(Node node) => new Link(this, node);
+    internal IPeerCalls CallsOf(Node node, TimeProvider time) => new Calls(this, node, time);
 
     private void Send(Node sender, RaftGroupId group, RaftMessage message, IEntrySource source)
     {
@@ -268,7 +268,19 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
             entry.Payload?.Release();
     }
 
-    private sealed class Link(Network network, Node node) : IPeerTransport, IPeerCalls
+    private sealed class Calls(Network network, Node node, TimeProvider time) : IPeerCalls
+    {
+        public TimeProvider Time => time;
+
+        public Task<ReadOnlyMemory<byte>> CallUntilAsync(
+            NodeId to,
+            byte kind,
+            ReadOnlyMemory<byte> request,
+            CancellationToken deadline
+        ) => network.Ask(node, to, kind, request, deadline);
+    }
+
+    private sealed class Link(Network network, Node node) : IPeerTransport
     {
         public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries) =>
             network.Send(node, group, message, entries);
@@ -288,20 +300,6 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
                 peer.Host?.Peers.QuiesceReceived(new NodeId(node.Id), incarnation, step, agreed)
             );
         }
-
-        public Task<ReadOnlyMemory<byte>> CallUntilAsync(
-            NodeId to,
-            byte kind,
-            ReadOnlyMemory<byte> request,
-            CancellationToken deadline
-        ) => CallAsync(to, kind, request, deadline);
-
-        public Task<ReadOnlyMemory<byte>> CallAsync(
-            NodeId to,
-            byte kind,
-            ReadOnlyMemory<byte> request,
-            CancellationToken cancellationToken
-        ) => network.Ask(node, to, kind, request, cancellationToken);
 
         public void ExtendReadTimeout(TimeSpan timeout)
         {

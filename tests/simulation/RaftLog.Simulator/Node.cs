@@ -567,7 +567,7 @@ internal sealed class Node
         Forming = new Forming(
             _directory,
             _swarm.InitialVoters,
-            _network.CallsOf(this),
+            _network.CallsOf(this, _clock),
             _clock,
             Errors,
             _world.NewClusterId

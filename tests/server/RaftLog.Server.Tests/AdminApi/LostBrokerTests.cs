@@ -245,24 +245,19 @@ public sealed class LostBrokerTests
 
     private sealed class OnePeer(PeerCallDispatcher calls) : IPeerCalls
     {
-        public Task<ReadOnlyMemory<byte>> CallUntilAsync(
+        public TimeProvider Time => TimeProvider.System;
+
+        public async Task<ReadOnlyMemory<byte>> CallUntilAsync(
             NodeId to,
             byte kind,
             ReadOnlyMemory<byte> request,
             CancellationToken deadline
-        ) => CallAsync(to, kind, request, deadline);
-
-        public async Task<ReadOnlyMemory<byte>> CallAsync(
-            NodeId to,
-            byte kind,
-            ReadOnlyMemory<byte> request,
-            CancellationToken cancellationToken
         ) =>
             await calls.HandleAsync(
                 new PeerIdentity(new NodeId(1), Guid.Empty, Guid.Empty, null),
                 kind,
                 request,
-                cancellationToken
+                deadline
             );
     }
 }

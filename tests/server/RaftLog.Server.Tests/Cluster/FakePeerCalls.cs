@@ -9,21 +9,16 @@ internal sealed class FakePeerCalls(Func<NodeId, byte, ReadOnlyMemory<byte>, Tas
 {
     internal int Count { get; private set; }
 
+    public TimeProvider Time => TimeProvider.System;
+
     public Task<ReadOnlyMemory<byte>> CallUntilAsync(
         NodeId to,
         byte kind,
         ReadOnlyMemory<byte> request,
         CancellationToken deadline
-    ) => CallAsync(to, kind, request, deadline);
-
-    public Task<ReadOnlyMemory<byte>> CallAsync(
-        NodeId to,
-        byte kind,
-        ReadOnlyMemory<byte> request,
-        CancellationToken cancellationToken
     )
     {
         Count++;
-        return response(to, kind, request).WaitAsync(cancellationToken);
+        return response(to, kind, request).WaitAsync(deadline);
     }
 }

@@ -22,7 +22,7 @@ public sealed class LeadershipTransfersTests(SharedBroker shared) : IClassFixtur
         var transfers = new LeadershipTransfers(
             new NodeId(1),
             shared.Broker.Partitions,
-            new NoPeerCalls(),
+            new NoPeerCalls(TimeProvider.System),
             TimeProvider.System
         );
 
@@ -40,7 +40,7 @@ public sealed class LeadershipTransfersTests(SharedBroker shared) : IClassFixtur
         var transfers = new LeadershipTransfers(
             new NodeId(1),
             broker.Partitions,
-            new NoPeerCalls(),
+            new NoPeerCalls(TimeProvider.System),
             TimeProvider.System
         );
 
@@ -65,7 +65,12 @@ public sealed class LeadershipTransfersTests(SharedBroker shared) : IClassFixtur
     {
         var broker = shared.Broker;
         await broker.CreateOnAsync(_topic, [1]);
-        var there = new LeadershipTransfers(new NodeId(1), broker.Partitions, new NoPeerCalls(), TimeProvider.System);
+        var there = new LeadershipTransfers(
+            new NodeId(1),
+            broker.Partitions,
+            new NoPeerCalls(TimeProvider.System),
+            TimeProvider.System
+        );
         var calls = new FakePeerCalls(
             (to, kind, request) =>
             {
@@ -116,7 +121,7 @@ public sealed class LeadershipTransfersTests(SharedBroker shared) : IClassFixtur
         var transfers = new LeadershipTransfers(
             new NodeId(1),
             shared.Broker.Partitions,
-            new NoPeerCalls(),
+            new NoPeerCalls(TimeProvider.System),
             TimeProvider.System
         );
         var call = new byte[length];

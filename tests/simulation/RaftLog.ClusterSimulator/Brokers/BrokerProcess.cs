@@ -76,5 +76,5 @@ internal sealed class BrokerProcess
 
     /// <summary>A process that has ended may still run queued work items, which must not reach the cluster.</summary>
     private IPeerNetwork OpenNetwork(PeerIdentity self, bool isImpostor) =>
-        _network = (Time.HasEnded ? new MemoryPeers() : _cluster.Peers).Open(self, isImpostor);
+        _network = (Time.HasEnded ? new MemoryPeers() : _cluster.Peers).Open(self, Time, isImpostor);
 }

@@ -112,7 +112,7 @@ public sealed class BatchedCallsTests
     private BatchedCalls<TRow> Connect<TRow>(Func<TRow, Task<ErrorCode>> serve)
         where TRow : ICallRow<TRow>
     {
-        new BatchedCalls<TRow>(Other, new NoPeerCalls(), _time, serve).Register(_other);
+        new BatchedCalls<TRow>(Other, new NoPeerCalls(TimeProvider.System), _time, serve).Register(_other);
         var peers = new FakePeerCalls(
             (_, kind, request) =>
             {

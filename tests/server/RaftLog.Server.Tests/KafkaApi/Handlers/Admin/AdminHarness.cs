@@ -87,19 +87,19 @@ internal sealed class AdminHarness
             Blocking = this,
             Quorum = this,
             Groups = _groups,
-            Shares = new(coordinators, _groups, new(), new NoPeerCalls(), TimeProvider.System),
+            Shares = new(coordinators, _groups, new(), new NoPeerCalls(TimeProvider.System), TimeProvider.System),
             Transactions = _transactions,
             LogDirectories = this,
             Transfers = Transfers,
             UncleanElections = new UncleanElections(
                 Cluster,
-                new(Cluster, static (_, _, _) => [], static () => true, new NoPeerCalls(), Time),
+                new(Cluster, static (_, _, _) => [], static () => true, new NoPeerCalls(TimeProvider.System), Time),
                 new(
                     Cluster,
                     static (_, _, _) => null,
                     _transactions.Reconciler,
                     storage: null,
-                    new NoPeerCalls(),
+                    new NoPeerCalls(TimeProvider.System),
                     Time
                 ),
                 Time,
