@@ -46,6 +46,13 @@ internal sealed class ChangeSet(DbContext context, TrackerGeneration generation,
 
     internal int EntityCount => _states.Count - Incidental.Count(_states.ContainsKey);
 
+    /// <summary>True if the save's work can only be statements, and no execution strategy is repeating them.</summary>
+    internal bool IsBlindRepeat => HasValues && EntityCount == 0 && !StrategyAttempt.Current.IsRetryOf(_attempt);
+
+    /// <summary>True if a context would insert an entity that this save's interceptors have added.</summary>
+    internal bool HasLeftIncidentalIn(DbContext saving) =>
+        saving.Changes().Any(each => each.State == EntityState.Added && Incidental.Contains(each.Entity));
+
     internal void Add(PendingRecord record)
     {
         Records.Enqueue(record);

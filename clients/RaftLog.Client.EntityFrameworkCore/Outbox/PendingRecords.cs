@@ -535,7 +535,7 @@ internal sealed class PendingRecords(DbContext context)
 
     private InvalidOperationException InDoubt(string reason) =>
         new(
-            $"A record for topic {OutboxTable.TopicOf(_records[0].Row)} may belong to work that has failed: {reason}. After the failure, call DiscardRecords() to drop the unsaved records, or KeepRecords() to publish them. To repeat all the work, call ChangeTracker.Clear() instead."
+            $"A record for topic {OutboxTable.TopicOf(_records[0].Row)} may belong to work that has failed: {reason}. After a failure, call ChangeTracker.Clear(), and repeat the work with newly loaded entities. To keep the tracked changes instead, decide on their records with DiscardRecords() or KeepRecords()."
         );
 
     private string? FindDoubt()
@@ -554,6 +554,12 @@ internal sealed class PendingRecords(DbContext context)
             return AddedSince;
         if (changes.HasFailed && Work.Latest is { HasEntities: true } latest && HasLost(latest))
             return "it was not saved, and its transaction has rolled back the work of an earlier save";
+        if (
+            changes.IsBlindRepeat
+            && HasRolledBack(_attempt.Transaction)
+            && _records.Exists(static each => each.IsCollected)
+        )
+            return "its transaction has rolled back, and it had no entity whose repeat would show the work";
         return FindDifference(changes);
 
         bool HasLost(TransactionWork work) =>

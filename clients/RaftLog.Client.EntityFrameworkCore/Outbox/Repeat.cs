@@ -6,7 +6,7 @@ internal enum Repeat
     /// <summary>The entity was reloaded, or is only a shared part of other work.</summary>
     None,
 
-    /// <summary>An owned entity still has its change, because a reload of its owner leaves it out.</summary>
+    /// <summary>A reload has left out an owned entity, or one that an event's handler has added.</summary>
     Owned,
 
     /// <summary>The entity is saved with other values.</summary>

@@ -52,6 +52,14 @@ internal sealed class RepeatCheck(DbContext context, IEnumerable<PendingRecord> 
     private List<PendingRecord> FindReplaced(ChangeSet save, List<EntityEntry> shared)
     {
         var (entity, repeat) = save.Compare(shared, context);
+
+        // An event's handler may have added an entity with an event of its own, which a retry does not raise again.
+        if (
+            repeat == Repeat.None
+            && save.HasLeftIncidentalIn(context)
+            && save.Records.Any(each => Present.Of(each, Likeness.Key) > 0)
+        )
+            repeat = Repeat.Owned;
         var needed = save.Records.Where(each => each.IsLostIn(context.ContextId) && each.IsNeededBy(repeat)).ToList();
 
         // To discard records is a decision, unless a retry loop then adds only some of them again.

@@ -398,6 +398,46 @@ public class FailedWorkTests
         });
     }
 
+    [Fact]
+    public Task The_event_of_a_rolled_back_statement_is_not_published_by_the_next_transaction() =>
+        RunAsync([], async shop =>
+        {
+            await using (await shop.Database.BeginTransactionAsync(Ct))
+            {
+                await shop.Accounts.ExecuteDeleteAsync(Ct);
+                _faults.Events.Enqueue(1);
+                _faults.Next = Fault.Statement;
+                await Assert.ThrowsAsync<DbUpdateException>(() => shop.SaveChangesAsync(Ct));
+            }
+
+            await using var next = await shop.Database.BeginTransactionAsync(Ct);
+            await AssertInDoubtAsync(shop);
+        });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public Task An_entity_that_an_events_handler_has_added_is_not_saved_without_its_event(int repeated) =>
+        RunAsync(repeated == 2 ? ["k:1", "k:1"] : [], async shop =>
+        {
+            var account = shop.Entry(await shop.Accounts.SingleAsync(Ct));
+            await shop.Accounts.ExecuteUpdateAsync(static set => set.SetProperty(a => a.Version, Guid.AllBitsSet), Ct);
+            account.Entity.Entries = "changed";
+            _hook = () => Task.WhenAll(shop.AddRangeAsync(new Effect { Text = "ticket" }), RaiseAsync(2));
+            await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => shop.SaveChangesAsync(Ct));
+            await account.ReloadAsync(Ct);
+            shop.DiscardRecords();
+
+            account.Entity.Entries = "changed";
+            _hook = () => RaiseAsync(repeated);
+            var failure = await Record.ExceptionAsync(() => shop.SaveChangesAsync(Ct));
+
+            Assert.Equal(repeated == 1, failure is InvalidOperationException);
+
+            Task RaiseAsync(int events) =>
+                Task.WhenAll(Enumerable.Range(0, events).Select(_ => Faults.AddRecordAsync(shop, 1)));
+        });
+
     private static async Task AssertInDoubtAsync(Shop shop)
     {
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
