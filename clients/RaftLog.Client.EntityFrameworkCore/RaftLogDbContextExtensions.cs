@@ -45,7 +45,10 @@ public static class RaftLogDbContextExtensions
     /// <exception cref="InvalidOperationException">The context has no outbox.</exception>
     public static void KeepRecords(this DbContext context) => PendingOf(context).Keep();
 
-    /// <summary>Drops all unsaved records, and keeps the other changes.</summary>
+    /// <summary>
+    /// Drops all unsaved records, and keeps the other changes. To repeat failed work, prefer
+    /// <c>ChangeTracker.Clear()</c>, which drops both.
+    /// </summary>
     /// <inheritdoc cref="KeepRecords"/>
     public static void DiscardRecords(this DbContext context) => PendingOf(context).Discard();
 
