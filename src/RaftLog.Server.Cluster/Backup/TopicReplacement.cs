@@ -9,6 +9,9 @@ namespace RaftLog.Server.Cluster.Backup;
 /// <summary>Finds out what is lost when a <see cref="TopicRestore"/> replaces an existing topic.</summary>
 internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cluster, TopicImage existing)
 {
+    private const string StillWritten =
+        "Producers still write to the topic, and the replacement would lose their records. Stop them.";
+
     /// <summary>
     /// False if the existing topic's configs disable its uploads now, whatever they were in the backup.
     /// </summary>
@@ -29,6 +32,34 @@ internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cl
                     $"The replacement would empty {name}-{point.Index}, whose records are only in the previous backup. Save them with '{RestoreCommands.Save(name, previous)}', and elect the partition with --force. With --replace instead of --as, the topic's other partitions go back to that backup too."
                 );
         }
+    }
+
+    /// <summary>
+    /// Adds a problem for each partition that has grown since its upload, because those records are in no backup.
+    /// </summary>
+    /// <param name="points">The restored partitions. The last stands for any further ones of the existing topic.</param>
+    /// <param name="incomplete">The failed uploads, whose logs go to the quarantine.</param>
+    /// <param name="continues">True if the restored topic must have all records of the existing one.</param>
+    internal async Task<RestorePoint[]> WithNewWritesAsync(
+        RestorePoint[] points,
+        IReadOnlyList<PartitionUpload> incomplete,
+        bool continues
+    )
+    {
+        var leaders = (await backup.Progress.ReadLeadersAsync()).ToLookup(static each => each.Partition);
+        var written = (
+            from partition in existing.Partitions
+            let id = PartitionId.Of(existing.GroupOf(partition.Index))
+            let index = Math.Min(partition.Index, points.Length - 1)
+            where !incomplete.Any(each => each.Partition == id && each.Lost is null or [])
+            where
+                leaders[id]
+                    .Any(each => each.AgeMs != 0 || (continues && each.End > points[index].Backup?.EndOffset.Value))
+            select index
+        ).ToHashSet();
+        return Array.ConvertAll(points, point =>
+            written.Contains(point.Index) ? point.WithProblem(StillWritten) : point
+        );
     }
 
     /// <summary>

@@ -40,9 +40,6 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
     private const string UploadsDisabled =
         "The topic's configs disable uploads, so its newest records are not in the backup.";
 
-    private const string StillWritten =
-        "Producers still write to the partition, and the replacement would lose their records. Stop them.";
-
     /// <exception cref="BackupException">The restore is rejected, and no topic has changed.</exception>
     internal async Task<RestoreReport> RunAsync(TopicRestoreOrder order)
     {
@@ -77,17 +74,18 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         var start = new RestoreStart(backup, cluster, time);
         var points = await ChoosePointsAsync(order, metadata, topic, start);
         var isReplaced = existing?.Id == topic.Id;
+        var continues = isLive && isReplaced && order.BeforeMs is null;
         var replacement = existing is null ? null : new TopicReplacement(backup, cluster, existing);
         if (isOwn && isReplaced && replacement is not null)
             await replacement.RejectIfInPreviousFolderAsync(points);
         if (isLive && order.BeforeMs is null)
-            points = await WithLiveProblemsAsync(points, uploads, isReplaced);
-        else if (isLive && isReplaced)
-            points = await WithDroppedRecordsAsync(points, uploads, replacement?.Uploads == true);
+            points = await WithLiveProblemsAsync(points, uploads);
+        else if (isLive && isReplaced && !(points[0].IsUploaded && replacement?.Uploads == true))
+            points = Array.ConvertAll(points, static each => each.WithProblem(UploadsDisabled));
+        if (replacement is not null)
+            points = await replacement.WithNewWritesAsync(points, uploads, continues);
         points = WithOwnQueues(order, points);
-        var (survey, rewinds) = await RewindQueuesAsync(
-            Survey(order, metadata, points, continues: isLive && isReplaced && order.BeforeMs is null)
-        );
+        var (survey, rewinds) = await RewindQueuesAsync(Survey(order, metadata, points, continues));
         var restored = NewTopicOf(order, points[0]);
         var branches = Array.ConvertAll(points, point => point.BranchAs(restored.Id, SharesBranches(order.From)));
         var ofReplacement = replacement is null
@@ -302,29 +300,9 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
             : incomplete;
     }
 
-    /// <summary>The dropped records stay in the backup, except those that have arrived since its upload.</summary>
-    private async Task<RestorePoint[]> WithDroppedRecordsAsync(
-        RestorePoint[] points,
-        IReadOnlyList<PartitionUpload> uploads,
-        bool isUploading
-    )
-    {
-        if (!(points[0].IsUploaded && isUploading))
-            return Array.ConvertAll(points, static each => each.WithProblem(UploadsDisabled));
-        var written = (await backup.Progress.ReadLeadersAsync())
-            .Where(static each => each.AgeMs > 0)
-            .Select(static each => each.Partition)
-            .Except(uploads.Select(static each => each.Partition))
-            .ToHashSet();
-        return Array.ConvertAll(points, point =>
-            written.Contains(PartitionId.Of(point.Topic.GroupOf(point.Index))) ? point.WithProblem(StillWritten) : point
-        );
-    }
-
     private async Task<RestorePoint[]> WithLiveProblemsAsync(
         RestorePoint[] points,
-        IReadOnlyList<PartitionUpload> uploads,
-        bool isReplaced
+        IReadOnlyList<PartitionUpload> uploads
     )
     {
         var leaders = (await backup.Progress.ReadLeadersAsync()).ToLookup(static each => each.Partition);
@@ -335,13 +313,11 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                 return point.WithProblem(problem);
             if (!point.IsUploaded)
                 return point.WithProblem(UploadsDisabled);
-            if (!leaders.Contains(id))
-                return point.WithProblem(
+            return leaders.Contains(id)
+                ? point
+                : point.WithProblem(
                     $"It has no leader, so records after {DisplayFormat.Time(DateTimeOffset.FromUnixTimeMilliseconds(point.CompleteMs))} may exist only on a broker that is down."
                 );
-            return isReplaced && leaders[id].Any(each => each.AgeMs != 0 || each.End > point.Backup?.EndOffset.Value)
-                ? point.WithProblem(StillWritten)
-                : point;
         });
     }
 }

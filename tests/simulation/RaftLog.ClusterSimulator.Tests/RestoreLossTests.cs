@@ -1,5 +1,6 @@
 using RaftLog.Admin.Models;
 using RaftLog.Configs;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -27,6 +28,43 @@ public sealed class RestoreLossTests : RecoveryScenario
 
             await EventuallyAsync(() => Cluster.Image(4).DeletedTopics.IsEmpty);
             Assert.Equal(isOffline ? 1 : 0, Cluster.Quarantined(4).Count);
+        });
+
+    [Theory]
+    [InlineData("latest state")]
+    [InlineData("earlier state")]
+    [InlineData("deleted topic")]
+    public Task A_topic_is_not_replaced_while_a_producer_writes_to_it(string restored) =>
+        SimulateAsync(async () =>
+        {
+            await StartStandaloneAsync();
+            await Cluster.ProduceAsync(Output.Topic);
+            var backup = await BackUpAsync();
+            var request = new TopicRestoreRequest(Output.Topic, Replace: true)
+            {
+                TopicId = Cluster.Image(1).TopicsByName[Output.Topic].Id.ToKafkaString(),
+                Before =
+                    restored == "earlier state" ? Cluster[1].Node.Time.GetUtcNow().ToUnixTimeMilliseconds() + 1 : null,
+            };
+            if (restored == "deleted topic")
+            {
+                await Cluster.Operator.TryDeleteTopicAsync(Output.Topic);
+                await Cluster.Operator.CreateTopicAsync(Output.Topic, partitions: 1, replicas: 1);
+            }
+
+            Store.Intercept = static async (_, apply, _) =>
+            {
+                await CurrentWorld.DelayAsync(TimeSpan.FromMilliseconds(100));
+                apply();
+            };
+            await CurrentWorld.DelayAsync(TimeSpan.FromSeconds(1));
+            var restore = Api.RestoreAsync(backup, request);
+            while (!restore.IsCompleted)
+                await Cluster.ProduceAsync(Output.Topic);
+
+            Assert.Null(await restore);
+            Assert.Contains("Producers still write", Api.LastError, StringComparison.Ordinal);
+            await RestoreAsync(backup, request);
         });
 
     [Fact]
