@@ -343,6 +343,9 @@ public sealed class GroupMachine
     public bool HasRecoveredOffset(string groupId, TopicPartition partition) =>
         _offsets.IsRecovered(groupId, partition.Topic, partition.Partition);
 
+    /// <summary>False for a group that is empty or unknown.</summary>
+    public bool HasMembers(string groupId) => _context.Branches.HasMembers(groupId);
+
     /// <summary>Lists the copied offsets. The response has each group's partitions.</summary>
     public GroupDecision DecideListMirroredOffsets(IRequestHandle handle)
     {

@@ -434,6 +434,11 @@ public sealed class Partition : IReplicaListener
         }
     }
 
+    /// <summary>Keeps retention from deleting the records that a group repeats after a recovery.</summary>
+    /// <param name="from">The group's offset.</param>
+    public void HoldForReplay(Offset from) =>
+        _pump.Post(() => _retention.Replays.Add(from, _log.Store.EndOffset, _log.NowMs));
+
     /// <summary>On the leader, proposes a trim of the whole segments that exceed the retention limits.</summary>
     /// <returns>Completes when the trim is committed or has failed.</returns>
     internal Task EnforceRetentionAsync()

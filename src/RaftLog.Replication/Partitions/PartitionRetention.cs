@@ -28,6 +28,10 @@ internal sealed class PartitionRetention(
     private readonly PartitionLog _log = log.Store;
     private LogIndex _warnedOfFuture;
 
+    internal ReplayHolds Replays { get; } = new();
+
+    private bool IsOutOfSpace => log.Health == ReplicaHealth.DiskFull || log.LacksSpaceToCommit;
+
     /// <summary>Returns the trim command for the records that exceed the limits, or null.</summary>
     internal byte[]? Decide(long nowMs)
     {
@@ -37,6 +41,8 @@ internal sealed class PartitionRetention(
         if (!settings.DeletesOldSegments || state.Mirror.IsReadOnly(settings.IsMirrored, _log.EndOffset))
             return null;
         var newStart = shares.LimitRetention(ExpiredEnd(settings, nowMs), settings);
+        if (!IsOutOfSpace)
+            newStart = Replays.Limit(newStart, nowMs);
         if (newStart <= Offset.Max(partition.Status.LogStartOffset, state.PendingLogStartOffset))
             return null;
         var reason =
@@ -79,7 +85,7 @@ internal sealed class PartitionRetention(
 
             // On a full disk, the last records may be unable to commit until a trim is proposed. Trim up to the
             // high watermark instead of waiting for those records.
-            if (log.Health == ReplicaHealth.DiskFull || log.LacksSpaceToCommit)
+            if (IsOutOfSpace)
                 end = Offset.Min(end, highWatermark);
             if (end > highWatermark)
                 break;

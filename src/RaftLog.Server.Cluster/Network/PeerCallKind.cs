@@ -139,6 +139,9 @@ internal enum PeerCallKind : byte
     /// </summary>
     DescribeUnread = 44,
 
+    /// <summary>To a replica: retain the records that a group repeats. Earlier releases reject this call.</summary>
+    HoldForReplay = 45,
+
     /// <summary>
     /// To a leader: list or discard a partition's corrupt ranges. Earlier releases reject this call, and the admin API
     /// returns 503.

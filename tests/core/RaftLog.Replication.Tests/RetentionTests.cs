@@ -37,6 +37,23 @@ public class RetentionTests
     }
 
     [Fact]
+    public void A_replay_holds_only_the_records_that_precede_it()
+    {
+        using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
+        var partition = broker.Open(AWeek);
+        Produce(broker, partition, Ago(broker, Day * 30));
+        Produce(broker, partition, Ago(broker, Day * 25));
+        partition.HoldForReplay(new(1));
+
+        Enforce(broker);
+        Assert.Equal(1, partition.Status.LogStartOffset.Value);
+
+        Produce(broker, partition, Ago(broker, Day * 20));
+        Enforce(broker);
+        Assert.Equal(3, partition.Status.LogStartOffset.Value);
+    }
+
+    [Fact]
     public void After_a_restart_a_segment_is_as_old_as_before()
     {
         var disk = new MemoryDisk();

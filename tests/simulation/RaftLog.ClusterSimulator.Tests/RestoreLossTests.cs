@@ -1,4 +1,5 @@
 using RaftLog.Admin.Models;
+using RaftLog.ClusterSimulator.Clients;
 using RaftLog.Configs;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -171,6 +172,36 @@ public sealed class RestoreLossTests : RecoveryScenario
 
             Assert.Equal(" ", response.Topics[0].Partitions[0].Metadata);
         });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Retention_waits_an_hour_for_a_running_group_that_a_restore_has_rewound(bool isRunning) =>
+        SimulateAsync(
+            async () =>
+            {
+                await StartStandaloneAsync();
+                await Cluster.ProduceAsync(Output.Topic);
+                var backup = await BackUpAsync();
+                var deleted = Cluster.Image(1).TopicsByName[Output.Topic].Id.ToKafkaString();
+                await Cluster.Operator.TryDeleteTopicAsync(Output.Topic);
+                await Cluster.Operator.CreateTopicAsync(Output.Topic, partitions: 1, replicas: 1);
+                await Cluster.Operator.CommitAsync("g", Output, await Cluster.ProduceAsync(Output.Topic) + 1);
+                var configs = new Dictionary<string, string> { [TopicConfigs.RetentionMs] = "1000" };
+                await RestoreAsync(backup, new(Output.Topic, TopicId: deleted, Replace: true, Configs: configs));
+                Assert.Single(await ReadAsync());
+
+                if (isRunning)
+                    await new ClassicMember(Cluster.NewClient("member"), "g", Output.Topic).JoinAsync();
+                Assert.Equal(0, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+
+                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(10));
+                Assert.Equal(isRunning ? 1 : 0, (await ReadAsync()).Count());
+                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(60));
+                Assert.Empty(await ReadAsync());
+            },
+            durationMax: TimeSpan.FromHours(2)
+        );
 
     [Fact]
     public Task A_restore_restarts_the_retention_of_offsets() =>

@@ -80,7 +80,12 @@ internal static class GroupApis
             Concurrent(
                 ApiKey.OffsetFetch,
                 new OffsetFetchForwarder(
-                    new OffsetFetchHandler(authorizer, cluster, groups, new(services.LeaderOffsets, services.Time)),
+                    new OffsetFetchHandler(
+                        authorizer,
+                        cluster,
+                        groups,
+                        new(services.LeaderOffsets, services.Replays, services.Time)
+                    ),
                     cluster,
                     services.Leadership,
                     groups,

@@ -1,5 +1,4 @@
 using RaftLog.Coordination.Metadata;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
@@ -31,7 +30,7 @@ internal sealed class OffsetFetchHandler(
     protected override void Handle(RequestContext context, OffsetFetchRequest request)
     {
         var requested = GroupsOf(context, request);
-        var candidates = new HashSet<TopicPartition>?[requested.Count];
+        var candidates = new OutdatedOffsets.Candidates?[requested.Count];
         var fanOut = new GroupFanOut<OffsetFetchResponse.Group>(coordinator, context, requested.Count, rows =>
         {
             if (Array.Exists(candidates, static each => each is not null))
@@ -143,7 +142,7 @@ internal sealed class OffsetFetchHandler(
         RequestContext context,
         OffsetFetchRequest request,
         OffsetFetchResponse.Group[] rows,
-        HashSet<TopicPartition>?[] candidates
+        OutdatedOffsets.Candidates?[] candidates
     )
     {
         await Task.WhenAll(rows.Zip(candidates, outdated.RaiseAsync));
@@ -156,7 +155,7 @@ internal sealed class OffsetFetchHandler(
         int index,
         OffsetFetchRequest.Group group,
         bool requireStable,
-        HashSet<TopicPartition>?[] candidates
+        OutdatedOffsets.Candidates?[] candidates
     )
     {
         if (!authorizer.AllowsGroup(context, AclOperation.Describe, group.GroupId))

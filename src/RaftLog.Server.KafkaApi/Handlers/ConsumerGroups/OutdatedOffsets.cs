@@ -7,10 +7,10 @@ using RaftLog.Server.Cluster;
 namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
 /// <summary>
-/// Gives a consumer at least the log start offset, if a recovery has chosen its offset (ADR 0044). Such an offset can
-/// be older than the retention, and <c>auto.offset.reset</c> would then skip the group's backlog.
+/// Protects an offset that a recovery has chosen from retention (ADR 0044), because <c>auto.offset.reset</c> would skip
+/// the group's backlog. A consumer gets at least the log start offset, and retention then waits for its group.
 /// </summary>
-internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, TimeProvider time)
+internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, ReplayAnnouncer replays, TimeProvider time)
 {
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(2);
 
@@ -18,7 +18,7 @@ internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, TimeProvider 
     /// Returns the partitions whose offsets may be outdated. A request of all topics has none, because it lists the
     /// stored offsets for an admin tool. Runs in the coordinator's loop.
     /// </summary>
-    internal static HashSet<TopicPartition>? Find(GroupMachine machine, OffsetFetchRequest.Group request)
+    internal static Candidates? Find(GroupMachine machine, OffsetFetchRequest.Group request)
     {
         HashSet<TopicPartition>? found = null;
         foreach (var topic in request.Topics ?? [])
@@ -30,21 +30,25 @@ internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, TimeProvider 
             }
         }
 
-        return found;
+        return found is null ? null : new(found, machine.HasMembers(request.GroupId));
     }
 
     /// <summary>Leaves the offset of a partition whose leader does not respond. Never throws.</summary>
-    internal async Task RaiseAsync(OffsetFetchResponse.Group response, HashSet<TopicPartition>? partitions)
+    internal async Task RaiseAsync(OffsetFetchResponse.Group response, Candidates? candidates)
     {
         var offsets = (
             from topic in response.Topics
             from row in topic.Partitions
             let name = new TopicPartition(topic.Name, row.PartitionIndex)
-            where row.CommittedOffset >= 0 && partitions?.Contains(name) == true
+            where row.CommittedOffset >= 0 && candidates?.Partitions.Contains(name) == true
             select (Name: name, Row: row)
         ).ToList();
         using var timeout = new CancellationTokenSource(LookupTimeout, time);
+        var announcing = candidates is { IsRunning: true }
+            ? replays.AnnounceAsync(offsets.Select(static each => (each.Name, each.Row.CommittedOffset)), timeout.Token)
+            : Task.CompletedTask;
         var starts = await leaders.FindStartsAsync([.. offsets.Select(static each => each.Name)], timeout.Token);
+        await announcing;
         foreach (var (name, row) in offsets)
         {
             if (row.CommittedOffset >= starts.GetValueOrDefault(name))
@@ -53,4 +57,8 @@ internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, TimeProvider 
             row.Metadata = FinishedLetters.RewindMetadata(row.Metadata ?? "");
         }
     }
+
+    /// <param name="Partitions">The partitions whose offsets a recovery has chosen.</param>
+    /// <param name="IsRunning">False for a group without members, whose offsets a lag monitor may be reading.</param>
+    internal sealed record Candidates(HashSet<TopicPartition> Partitions, bool IsRunning);
 }
