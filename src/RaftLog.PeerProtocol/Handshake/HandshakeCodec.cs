@@ -151,7 +151,6 @@ internal static class HandshakeCodec
         return true;
     }
 
-    /// <summary>Reads a proof or a welcome.</summary>
     /// <summary>Returns the proofs in a proof or welcome message.</summary>
     internal static List<byte[]> ReadProofs(ReadOnlySpan<byte> message)
     {

@@ -313,7 +313,6 @@ public class InboxTests
         ) => default;
     }
 
-    /// <summary>Fails the first attempt after its commit, as a lost response to the commit would.</summary>
     /// <summary>A timeout that does not wait for the handler.</summary>
     internal sealed class Abandoning : IHandlerMiddleware
     {
@@ -332,6 +331,7 @@ public class InboxTests
         }
     }
 
+    /// <summary>Fails the first attempt after its commit, as a lost response to the commit would.</summary>
     internal sealed class FailingAfterwards : IHandlerMiddleware
     {
         private int _count;
