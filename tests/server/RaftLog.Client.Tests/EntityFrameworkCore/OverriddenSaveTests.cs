@@ -60,6 +60,21 @@ public class OverriddenSaveTests
             "the change of a Effect is different now"
         );
 
+    [Fact]
+    public async Task The_inbox_calls_an_override_of_the_synchronous_method()
+    {
+        await using var scene = await Scene.StartAsync();
+        await InboxTests.SendAsync(scene, "tea");
+
+        await scene.StartInstanceAsync(isPooled: false, add: static builder =>
+        {
+            builder.Services.AddScoped<Shop, SynchronousShop>();
+            builder.AddInbox<Shop>().AddHandler<InboxTests.Records, string, string>(InboxTests.Subscribe);
+        });
+
+        Assert.Equal(["tea, stamped"], await scene.EffectsUntilAsync("tea, stamped"));
+    }
+
     /// <summary>Checks that the save after the work is rejected.</summary>
     private static async Task RunAsync(
         Func<OverridingShop, Task> work,
@@ -75,6 +90,16 @@ public class OverriddenSaveTests
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
 
         Assert.Contains(reason, failure.Message, StringComparison.Ordinal);
+    }
+
+    internal sealed class SynchronousShop(DbContextOptions<Shop> options) : Shop(options)
+    {
+        public override int SaveChanges()
+        {
+            foreach (var effect in ChangeTracker.Entries<Effect>())
+                effect.Entity.Text += ", stamped";
+            return base.SaveChanges();
+        }
     }
 
     private sealed class OverridingShop(DbContextOptions<Shop> options) : Shop(options)
