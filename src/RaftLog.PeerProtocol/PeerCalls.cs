@@ -8,7 +8,7 @@ public static class PeerCalls
     /// <summary>The timeout of <see cref="CallAsync"/>.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>Like <see cref="IPeerCalls.CallUntilAsync"/>, for work that ends within <see cref="Timeout"/>.</summary>
+    /// <summary>Like <see cref="IPeerCalls.CallUntilAsync"/>, but limited to <see cref="Timeout"/>.</summary>
     /// <exception cref="PeerCallException">The call has failed or timed out. It may have been executed.</exception>
     public static async Task<ReadOnlyMemory<byte>> CallAsync(
         this IPeerCalls peers,

@@ -13,7 +13,7 @@ internal static class TrimByTime
     /// <summary>The factor by which the search before a cut widens while it finds only markers and gaps.</summary>
     private const int SearchGrowth = 16;
 
-    /// <summary>A group's reset by time skips such records, which is only a warning, because it can be undone.</summary>
+    /// <summary>A group's reset by time skips such records too. It can be undone, so it only warns.</summary>
     internal static string ResetWarning(string topic, string problem) =>
         $"The group may skip new records of topic {topic}. {problem} Reset it by offset.";
 

@@ -37,7 +37,7 @@ internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cl
     /// <summary>
     /// Adds a problem for each partition that has grown since its upload, because those records are in no backup.
     /// </summary>
-    /// <param name="points">The restored partitions. The last stands for any further ones of the existing topic.</param>
+    /// <param name="points">The restored partitions. The last stands for the further existing ones.</param>
     /// <param name="incomplete">The failed uploads, whose logs go to the quarantine.</param>
     /// <param name="continues">True if the restored topic must have all records of the existing one.</param>
     internal async Task<RestorePoint[]> WithNewWritesAsync(
