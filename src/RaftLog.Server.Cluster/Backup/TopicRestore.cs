@@ -49,11 +49,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                 "An internal topic can be restored only with its cluster."
             );
         var isOwn = (await backup.PublishHistoryAsync(CancellationToken.None)).Id == order.From;
-        var (metadata, topic) = await new BackedUpTopics(backup, order.From).FindAsync(
-            order.Topic,
-            order.TopicId,
-            order.BeforeMs
-        );
+        var (metadata, topic) = await FindAsync(order.TopicId);
         var existing = cluster.Image.TopicsByName.GetValueOrDefault(order.NewName);
         if (existing is not null && !order.Replaces)
             throw new BackupException(
@@ -65,11 +61,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
         var isLive = isOwn && cluster.Image.TopicsById.ContainsKey(topic.Id);
         var uploads = await UploadAsync(isLive ? topic : null, existing, order.IsDryRun);
         if (isLive && order.BeforeMs is null)
-            (metadata, topic) = await new BackedUpTopics(backup, order.From).FindAsync(
-                order.Topic,
-                topic.Id,
-                beforeMs: null
-            );
+            (metadata, topic) = await FindAsync(topic.Id);
 
         var start = new RestoreStart(backup, cluster, time);
         var points = await ChoosePointsAsync(order, metadata, topic, start);
@@ -111,6 +103,9 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                 .. ofReplacement,
             ],
         };
+
+        Task<(BackedUpMetadata, TopicImage)> FindAsync(Guid? id) =>
+            new BackedUpTopics(backup, order.From).FindAsync(order.Topic, id, order.BeforeMs);
     }
 
     /// <summary>On any broker, returns the share groups whose state a restored topic starts with.</summary>
