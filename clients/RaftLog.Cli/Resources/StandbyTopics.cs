@@ -1,5 +1,7 @@
 using RaftLog.Admin.Models;
+using RaftLog.Admin.Status;
 using RaftLog.Cli.Mirrors;
+using RaftLog.Cli.Status;
 using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.Cli.Resources;
@@ -10,7 +12,7 @@ namespace RaftLog.Cli.Resources;
 /// </summary>
 internal sealed class StandbyTopics(Invocation run, ResourcePlan plan)
 {
-    /// <summary>Returns the topics to apply. They are the file's if the user cannot see any mirror.</summary>
+    /// <summary>Returns the topics to apply. They are the file's if the cluster has no mirror.</summary>
     internal async Task<Dictionary<string, TopicDefinition>> AdjustAsync(
         Dictionary<string, TopicDefinition> wanted,
         Dictionary<string, TopicDefinition> current
@@ -18,25 +20,21 @@ internal sealed class StandbyTopics(Invocation run, ResourcePlan plan)
     {
         wanted = new(wanted);
         List<string> pruned = plan.Prunes ? [.. current.Keys.Except(wanted.Keys)] : [];
-        if (
-            (pruned.Count == 0 && wanted.All(each => IsUnchanged(each.Value, current.GetValueOrDefault(each.Key))))
-            || await TryListAsync(pruned) is not var (url, mirrors)
-        )
+        if (pruned.Count == 0 && wanted.All(each => IsUnchanged(each.Value, current.GetValueOrDefault(each.Key))))
             return wanted;
+        if (await TryListAsync() is not var (url, mirrors))
+        {
+            Keep(await FindCopiesAsync(), "a mirror");
+            return wanted;
+        }
+
         foreach (var mirror in mirrors.Items.Where(static each => each.State < MirrorCondition.Promoting))
         {
             var copies = mirror
                 .Topics.Where(static each => each.State < MirrorCondition.Promoting)
                 .Select(static each => each.Name)
                 .ToList();
-            foreach (var name in copies.Where(each => wanted.ContainsKey(each) && current.ContainsKey(each)))
-                wanted[name] = WithOwnConfigs(current[name], wanted[name]);
-            foreach (var name in pruned.Intersect(copies))
-            {
-                wanted[name] = current[name];
-                run.Terminal.WriteInfo($"Topic {name} is not pruned, because it is a copy from {mirror.Source}.");
-            }
-
+            Keep(copies, mirror.Source);
             var selection = new MirrorImage(mirror.Source, mirror.ClusterId)
             {
                 Topics = [.. mirror.Settings.Topics ?? []],
@@ -53,6 +51,17 @@ internal sealed class StandbyTopics(Invocation run, ResourcePlan plan)
         }
 
         return wanted;
+
+        void Keep(IReadOnlyList<string> copies, string source)
+        {
+            foreach (var name in copies.Where(each => wanted.ContainsKey(each) && current.ContainsKey(each)))
+                wanted[name] = WithOwnConfigs(current[name], wanted[name]);
+            foreach (var name in pruned.Intersect(copies))
+            {
+                wanted[name] = current[name];
+                run.Terminal.WriteInfo($"Topic {name} is not pruned, because it is a copy from {source}.");
+            }
+        }
     }
 
     private static bool IsUnchanged(TopicDefinition wanted, TopicDefinition? current) =>
@@ -70,30 +79,32 @@ internal sealed class StandbyTopics(Invocation run, ResourcePlan plan)
                 .ToDictionary(),
         };
 
-    private async Task<(Uri Url, MirrorList Mirrors)?> TryListAsync(List<string> pruned)
+    /// <summary>Null for Apache Kafka, and if the admin API is unreachable or rejects this user.</summary>
+    private async Task<(Uri Url, MirrorList Mirrors)?> TryListAsync()
     {
         try
         {
             return await AdminApiCall.GetForChangeAsync(run, "mirrors", ApiJson.Default.MirrorList);
         }
-        catch (CliException e) when (e.ExitCode == ExitCode.NotAuthorized)
-        {
-            // The admin API accepts no Kerberos ticket, so even an administrator would delete a standby's copies.
-            if (pruned.Count > 0 && (await run.ConnectAsync()).Options.Sasl?.Mechanism == SaslMechanism.Gssapi)
-                plan.Errors.Add(
-                    $"topics: --prune would delete {Phrases.List(pruned)}, but a Kerberos user cannot check whether a mirror has copied them. Add --sasl-user or --sasl-token-file, or run 'raftlog topic delete'."
-                );
-            else
-                run.Terminal.WriteLines(
-                    "Warning: this user cannot list mirrors. On a standby, the plan may delete copies, or create topics that a mirror has to copy."
-                );
-            return null;
-        }
         catch (CliException)
         {
-            // Apache Kafka has no admin API.
             return null;
         }
+    }
+
+    /// <summary>Uses Kafka's protocol, which shows the existing copies, but not those that are still to come.</summary>
+    private async Task<IReadOnlyList<string>> FindCopiesAsync()
+    {
+        var status = await LiveStatus.ReadAsync(await run.ConnectAdminAsync(), new StatusQuery(), run.Token);
+        if (status is { MirroredTopics: null })
+            run.Terminal.WriteLines(
+                "Warning: the mirrors cannot be listed without the admin API. On a standby, the plan may delete copies, or create topics that a mirror has to copy."
+            );
+        else if (status is { MirroredTopics: [_, ..] })
+            run.Terminal.WriteLines(
+                "Warning: this cluster has a mirror, which cannot be read without the admin API. The plan may create topics that the mirror has to copy. Check --admin-url, and that the user has a password or token and Alter on the cluster."
+            );
+        return status?.MirroredTopics ?? [];
     }
 
     private async Task<IEnumerable<string>> FindAtSourceAsync(MirrorApi api, List<string> names)

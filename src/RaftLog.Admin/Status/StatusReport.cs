@@ -72,6 +72,9 @@ internal sealed record StatusReport(
     /// <summary>The compacted topics among <see cref="Topics"/>; null from release 0.3.0.</summary>
     public IReadOnlyList<string>? CompactedTopics { get; init; }
 
+    /// <summary>The copies of a mirror among <see cref="Topics"/>; null from release 0.4.0.</summary>
+    public IReadOnlyList<string>? MirroredTopics { get; init; }
+
     /// <summary>The unhealthy partitions that <see cref="Topics"/> omits, if the brokers are reported.</summary>
     public IReadOnlyList<PartitionEvidence>? OtherUnhealthyPartitions { get; init; }
 

@@ -102,6 +102,7 @@ internal static class StatusQueries
         )
         {
             CompactedTopics = [.. topics.Keys.Where(name => IsCompacted(services, image, name))],
+            MirroredTopics = [.. topics.Keys.Where(name => image.TopicsByName[name].IsMirrored)],
             OtherUnhealthyPartitions = [.. Diagnosis.UnhealthyOf(all).Where(each => !topics.ContainsKey(each.Topic))],
             Balancer = cluster.Balancer,
             BalancerSettings = withBrokers ? BalancerSettings.Of(services.Cluster.Configs, image) : null,

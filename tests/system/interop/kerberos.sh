@@ -102,9 +102,6 @@ mirrors() {
 check "a mirror authenticates at its source with a keytab" mirrors
 await_broker broker
 
-echo 'topics: {}' >"$work/empty.yaml"
-prune() { raftlog cluster apply "$work/empty.yaml" --prune --dry-run --admin-url "$admin_url" "$@"; }
-check "a prune that cannot list the mirrors is rejected" rejects 'a Kerberos user cannot check' prune
 check "a Kerberos user's password opens the admin endpoint" \
   raftlog mirror status --admin-url "$admin_url" --sasl-user admin --sasl-password-file "$work/password"
 

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using RaftLog.Cli.Tests.Operating;
 using RaftLog.Protocol;
 using RaftLog.Testing;
@@ -85,6 +87,12 @@ public class MirrorFeatureTests
         pair.AtTarget.Write("own.yaml", "topics: { own: {} }");
         var prune = await pair.AtTarget.DoAsync("cluster apply own.yaml --prune --yes");
         Assert.Contains("Topic orders is not pruned", prune.Error, StringComparison.Ordinal);
+        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var blind = await pair.AtTarget.DoAsync(
+            $"cluster apply own.yaml --prune --yes --admin-url http://{closed.LocalEndPoint}"
+        );
+        Assert.Contains("Topic orders is not pruned", blind.Error, StringComparison.Ordinal);
         await pair.AssertCopiedAsync("orders");
 
         await pair.Source.Cluster[1].CrashAsync();
