@@ -21,7 +21,11 @@ internal sealed class AccessPlanner(ResourcePlan plan, Invocation run, RaftLogCl
             WarnOfMismatch($"user {name}", AccessRules.ProblemWithUser(name));
 
         // The bootstrap administrator is not listed as a user.
-        if (client.Options.Sasl?.Username is { } self && wanted.ContainsKey(self) && !current.ContainsKey(self))
+        if (
+            run.Connection.Settings[run.Root.Connection.SaslUser] is { } self
+            && wanted.ContainsKey(self)
+            && !current.ContainsKey(self)
+        )
             run.Terminal.WriteLines(
                 $"Warning: user {self} has the name with which this command authenticates. If that is the bootstrap administrator, the new user's password replaces the administrator's."
             );
