@@ -185,11 +185,13 @@ internal readonly struct AclEvaluator(
             acl.Operation == AclOperation.All
             || acl.Operation == operation
             || (acl.Permission == AclPermission.Allow && Implies(acl.Operation))
-        )
-        && (
-            acl.Host == StandardAcl.AnyHost
-            || (IPAddress.TryParse(acl.Host, out var host) && Normalize(host).Equals(_address))
-        );
+        ) && (acl.Host == StandardAcl.AnyHost || HasHostOf(acl));
+
+    /// <summary>A text that only parses as this address, such as <c>127.1</c>, denies access but grants none.</summary>
+    private bool HasHostOf(StandardAcl acl) =>
+        IPAddress.TryParse(acl.Host, out var host)
+        && Normalize(host).Equals(_address)
+        && (acl.Permission == AclPermission.Deny || Planning.AccessRules.IsAddress(acl.Host));
 
     /// <summary>
     /// Applies Kafka's implied operations, such as Write implying Describe. Only Allow ACLs imply other operations.

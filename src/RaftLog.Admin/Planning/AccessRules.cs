@@ -109,6 +109,6 @@ internal static class AccessRules
             : null;
 
     /// <summary>False also for <c>10.1.2</c> and <c>010.1.2.3</c>, which parse as other addresses.</summary>
-    private static bool IsAddress(string text) =>
+    internal static bool IsAddress(string text) =>
         IPAddress.TryParse(text, out var address) && (text.Contains(':') || address.ToString() == text);
 }

@@ -80,6 +80,7 @@ public class AclEvaluatorTests
     [InlineData("fe80::1", "fe80::1%3", true)]
     [InlineData("10.1.2.3", "10.1.2.4", false)]
     [InlineData("node1.example", "10.1.2.3", false)]
+    [InlineData("010.1.2.3", "8.1.2.3", false)]
     public void Hosts_are_compared_as_addresses(string host, string client, bool expected)
     {
         Assert.Equal(
