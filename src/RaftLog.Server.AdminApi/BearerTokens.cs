@@ -45,11 +45,16 @@ internal sealed class BearerTokens : IDisposable
         foreach (var validator in _validators)
         {
             var verdict = await validator.AuthenticateAsync(token);
-            if (verdict.User is not null)
+            if (verdict is { User: not null, Groups: [] })
                 return verdict;
             verdicts.Add(verdict);
         }
 
+        // Under another name, a member of a group would keep its allow ACLs, and escape the user's deny ACLs.
+        if (verdicts.FindAll(static each => each.User is not null) is [var first, .. var others])
+            return others.TrueForAll(each => each.User == first.User)
+                ? first
+                : new(null, TimeSpan.Zero, "the listeners give it different user names; set admin.oauth");
         return new(null, TimeSpan.Zero, string.Join(", or ", verdicts.Select(static each => each.Problem).Distinct()))
         {
             IsPostponed = verdicts.Exists(static each => each.IsPostponed),

@@ -65,6 +65,42 @@ public sealed class GroupAclTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_admin_API_rejects_a_member_whom_two_listeners_name_differently()
+    {
+        await _broker.StartAsync(options =>
+        {
+            options.Admin.OAuth = new();
+            foreach (var claim in (string[])["sub", "email"])
+            {
+                var listener = new ListenerOptions
+                {
+                    Name = claim,
+                    Port = 0,
+                    Security = ListenerSecurity.SaslPlaintext,
+                };
+                listener.Sasl = new()
+                {
+                    Mechanisms = [ListenerSaslMechanism.OAuthBearer],
+                    OAuth = OidcBroker.Trusting(_broker.Issuer),
+                };
+                (listener.Sasl.OAuth.NameClaim, listener.Sasl.OAuth.GroupsClaim) = (claim, "groups");
+                options.Listeners.Add(listener);
+            }
+        });
+
+        Assert.Equal(
+            (HttpStatusCode.OK, HttpStatusCode.Unauthorized),
+            (await SendAsync("root"), await SendAsync("anna"))
+        );
+
+        async Task<HttpStatusCode> SendAsync(string email)
+        {
+            var token = _broker.Issuer.TokenFor("root", more: $$""","email":"{{email}}","groups":["staff"]""");
+            return (await _broker.WithToken(token).SendAsync("topics")).Status;
+        }
+    }
+
+    [Fact]
     public void All_sections_of_an_issuer_must_read_its_groups()
     {
         var options = new BrokerOptions();
