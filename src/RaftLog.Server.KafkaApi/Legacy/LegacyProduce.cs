@@ -23,6 +23,7 @@ internal sealed class LegacyProduce(
 
     private async Task<IWireMessage?> RunAsync(LegacyRequest legacy, ProduceRequest request)
     {
+        var empty = RemoveEmptySets(legacy.Context, request);
         var results = Convert(legacy.Context, request);
         var response = (ProduceResponse?)await legacy.RunAsync(request);
 
@@ -34,8 +35,31 @@ internal sealed class LegacyProduce(
                 row.ErrorCode = BatchRejection.ErrorOf(result);
         }
 
+        foreach (var (topic, removed) in response?.Responses.Zip(empty) ?? [])
+            topic.PartitionResponses.AddRange(removed);
         return response;
     }
+
+    /// <summary>
+    /// Kafka ignores an empty set in these versions. An error would fail the whole send, and with acks=0 close the
+    /// connection. Returns each topic's responses for those sets.
+    /// </summary>
+    private List<List<ProduceResponse.PartitionProduceResponse>> RemoveEmptySets(
+        RequestContext context,
+        ProduceRequest request
+    ) =>
+        request.TopicData.ConvertAll(topic =>
+        {
+            var empty = topic.PartitionData.FindAll(static each => each.Records.Bytes.IsEmpty);
+            if (empty.Count == 0 || !authorizer.AllowsTopic(context, AclOperation.Write, topic.Name, OnDenial.Omit))
+                return [];
+            topic.PartitionData.RemoveAll(static each => each.Records.Bytes.IsEmpty);
+            return empty.ConvertAll(static each => new ProduceResponse.PartitionProduceResponse
+            {
+                Index = each.Index,
+                BaseOffset = -1,
+            });
+        });
 
     /// <summary>Replaces each message set with its batch, or with no bytes. Returns the results in order.</summary>
     private List<BatchValidationResult> Convert(RequestContext context, ProduceRequest request)

@@ -15,7 +15,6 @@ public sealed class LegacyProduceTests(SharedBroker shared) : IClassFixture<Shar
     public static TheoryData<byte[], ErrorCode> Invalid =>
         new()
         {
-            { [], ErrorCode.InvalidRecord },
             { MessageSets.Of(1, "a", "cut")[..^1], ErrorCode.CorruptMessage },
             { [.. MessageSets.Of(1, "flipped")[..^1], 0], ErrorCode.CorruptMessage },
             { MessageSets.Message(1, BatchAttributes.LogAppendTime, [1]), ErrorCode.InvalidTimestamp },
@@ -33,6 +32,17 @@ public sealed class LegacyProduceTests(SharedBroker shared) : IClassFixture<Shar
                 ErrorCode.InvalidRecord
             },
         };
+
+    [Fact]
+    public async Task An_empty_message_set_is_ignored()
+    {
+        using var client = await ConnectAsync();
+
+        var empty = await ProduceAsync(client, [], version: 2);
+        var next = await ProduceAsync(client, MessageSets.Of(1, "a"), version: 2);
+
+        Assert.Equal((ErrorCode.None, -1, 0), (empty.ErrorCode, empty.BaseOffset, next.BaseOffset));
+    }
 
     [Theory]
     [MemberData(nameof(Formats))]
