@@ -72,7 +72,8 @@ internal sealed class RelayedTables
 
         // The first relay may not have started yet. A transaction, as for seeding, would block or miss a new lease.
         if (location is null && context.Database.CurrentTransaction is not null)
-            return await AsRelayAsync(relay => RelayLease.ReadStateAsync(relay, ct)).ConfigureAwait(false) is null;
+            return await AsRelayAsync(relay => RelayLease.ReadStateAsync(relay, ct)).ConfigureAwait(false) is null
+                || await RelayLease.ReadStateAsync(context, ct).ConfigureAwait(false) is not null;
         await AsRelayAsync(async relay =>
             {
                 await RelayLease.CreateAsync(relay, [], ct).ConfigureAwait(false);
