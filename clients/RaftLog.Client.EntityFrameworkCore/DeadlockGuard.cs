@@ -28,12 +28,8 @@ internal sealed partial class DeadlockGuard : DbCommandInterceptor, ISaveChanges
             return result;
         var own = context.Database.CurrentTransaction?.GetDbTransaction();
         if (_lockingReads.Remove(transaction) && HasJustRolledBack(context.Database.GetDbConnection(), own))
-            _deadlocks.TryAdd(transaction, null);
-        if (_deadlocks.TryGetValue(transaction, out var deadlock))
-            throw new InvalidOperationException(
-                "A deadlock has rolled the transaction back. Dispose it, and repeat its work in a new one.",
-                deadlock
-            );
+            NoteRollback(context, cause: null);
+        ThrowIfRolledBack(context);
         if (own?.IsolationLevel == System.Data.IsolationLevel.Serializable || LockingRead().IsMatch(result.CommandText))
             _lockingReads.TryAdd(transaction, null);
         return result;
@@ -61,6 +57,25 @@ internal sealed partial class DeadlockGuard : DbCommandInterceptor, ISaveChanges
         return Task.CompletedTask;
     }
 
+    /// <param name="errors">The result of <c>SHOW ERRORS</c>.</param>
+    internal static bool ListsDeadlock(DbDataReader errors) =>
+        errors.Read() && Convert.ToInt32(errors["Code"], CultureInfo.InvariantCulture) is 1213 or 1020;
+
+    internal void NoteRollback(DbContext context, DbException? cause)
+    {
+        if (TransactionOf(context) is { } transaction)
+            _deadlocks.TryAdd(transaction, cause);
+    }
+
+    internal void ThrowIfRolledBack(DbContext context)
+    {
+        if (TransactionOf(context) is { } transaction && _deadlocks.TryGetValue(transaction, out var deadlock))
+            throw new InvalidOperationException(
+                "A deadlock has rolled the transaction back. Dispose it, and repeat its work in a new one.",
+                deadlock
+            );
+    }
+
     [GeneratedRegex(@"FOR\s+(UPDATE|SHARE)|SHARE\s+MODE", RegexOptions.IgnoreCase)]
     private static partial Regex LockingRead();
 
@@ -77,17 +92,12 @@ internal sealed partial class DeadlockGuard : DbCommandInterceptor, ISaveChanges
         using var command = connection.CreateCommand();
         (command.CommandText, command.Transaction) = ("SHOW ERRORS", transaction);
         using var errors = command.ExecuteReader();
-        return errors.Read() && Convert.ToInt32(errors["Code"], CultureInfo.InvariantCulture) is 1213 or 1020;
+        return ListsDeadlock(errors);
     }
 
     private void Note(DbContext? context, Exception failure)
     {
-        if (
-            context is not null
-            && TransactionOf(context) is { } transaction
-            && failure.GetBaseException() is DbException error
-            && Providers.IsConflict(error)
-        )
-            _deadlocks.TryAdd(transaction, error);
+        if (context is not null && failure.GetBaseException() is DbException error && Providers.IsConflict(error))
+            NoteRollback(context, error);
     }
 }

@@ -231,7 +231,7 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
         Exception? failure = null;
         db.SaveChangesFailed += (_, e) => failure = e.Exception;
         db.SavedChanges += (_, _) => failure = null;
-        if (SaveOverrides.Of(db) is { HasSync: true, HasAsync: false })
+        if (SaveOverrides.Of(db).IsOnlySync)
             SaveWithOverride();
         else
             await db.SaveChangesAsync(ct).ConfigureAwait(false);

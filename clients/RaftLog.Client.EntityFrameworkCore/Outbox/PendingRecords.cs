@@ -17,7 +17,7 @@ internal sealed class PendingRecords(DbContext context)
         "A save with outbox records has failed, and no savepoint has undone it, so the transaction may hold a part of it. Repeat all the work in a new transaction.";
 
     /// <summary>An override may collect domain events and stamp times before any interceptor sees the save.</summary>
-    private readonly bool _overridesSave = SaveOverrides.Of(context) != default;
+    private readonly bool _overridesSave = SaveOverrides.Of(context).HasAny;
 
     private readonly List<PendingRecord> _records = [];
 
@@ -69,6 +69,9 @@ internal sealed class PendingRecords(DbContext context)
 
     internal bool IsInSave => InterceptorDepth > 0;
 
+    /// <summary>True while the hook collects events for a savepoint.</summary>
+    internal bool IsBeforeSavepoint { get; set; }
+
     /// <summary>True while a save uses the database. Its transaction and savepoint are not the application's.</summary>
 #pragma warning disable EF1001 // No public API tells such a save from one that an interceptor's exception has ended.
     internal bool IsWriting => context.GetService<IStateManager>().SavingChanges;
@@ -95,7 +98,7 @@ internal sealed class PendingRecords(DbContext context)
         _dropped.OnAdded(row);
         var record = new PendingRecord(row, context.ContextId)
         {
-            IsEvent = _overridesSave,
+            IsEvent = _overridesSave || IsBeforeSavepoint,
             Transaction = CurrentTransaction,
             FollowsSavepoint = CurrentTransaction?.Equals(_transactionWithSavepoint) == true,
         };
@@ -518,7 +521,7 @@ internal sealed class PendingRecords(DbContext context)
             if (!record.IsStored)
                 Drop(record, CurrentTransaction is Guid id && BelongsTo(record, id) ? id : null);
             else if (isAccepted && record.StoredIn is Guid stored && stored == _committing)
-                record.Settle(); // AcceptAllChanges follows a commit that the application has verified.
+                AcceptVerified(record);
             else if (record.StoredIn is not null)
                 _saved.Add(record);
             return true;
@@ -531,6 +534,14 @@ internal sealed class PendingRecords(DbContext context)
 
         if (!_records.Exists(static each => each.IsAttempted))
             _attempt = null;
+    }
+
+    /// <summary><c>AcceptAllChanges</c> follows a commit that the application has verified.</summary>
+    private void AcceptVerified(PendingRecord record)
+    {
+        record.Settle();
+        if (Equals(_openSave?.Transaction, record.StoredIn))
+            _openSave = null;
     }
 
     private InvalidOperationException InDoubt(string reason) =>

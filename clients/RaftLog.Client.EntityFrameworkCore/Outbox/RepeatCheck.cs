@@ -78,7 +78,7 @@ internal sealed class RepeatCheck(DbContext context, IEnumerable<PendingRecord> 
         );
         return Missing is [var first, ..]
             ? throw new InvalidOperationException(
-                $"A {entity.GetType().Name} would be saved without a record for topic {OutboxTable.TopicOf(first.Row)}, which an earlier save of it had, and which was dropped or rolled back. Call ChangeTracker.Clear(), and repeat all the work with new entities. If it needs no such record, reload it first."
+                $"A {entity.GetType().Name} would be saved without a record for topic {OutboxTable.TopicOf(first.Row)}, which an earlier save of it had, and which was dropped or rolled back. Call ChangeTracker.Clear(), and repeat all the work with new entities. If it needs no such record, load a new instance."
             )
             : replaced;
 

@@ -94,6 +94,9 @@ public class OverriddenSaveTests
 
     internal sealed class SynchronousShop(DbContextOptions<Shop> options) : Shop(options)
     {
+        /// <summary>An overload, as for a unit of work's interface. The inbox cannot call it.</summary>
+        public Task<int> SaveChangesAsync() => Task.FromResult(SaveChanges());
+
         public override int SaveChanges()
         {
             foreach (var effect in ChangeTracker.Entries<Effect>())

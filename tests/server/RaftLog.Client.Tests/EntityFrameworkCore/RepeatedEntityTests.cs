@@ -456,7 +456,7 @@ public class RepeatedEntityTests
 
     [Fact]
     public Task Accepting_the_changes_confirms_a_commit_whose_response_was_lost() =>
-        RunAsync(["k:1"], async (shop, _) =>
+        RunAsync(["k:1", "k:2"], async (shop, _) =>
         {
             var account = shop.Add(new Account { Id = 1 }).Entity;
             await Faults.AddRecordAsync(shop, 1);
@@ -471,8 +471,9 @@ public class RepeatedEntityTests
 
             shop.ChangeTracker.AcceptAllChanges();
             account.Entries = "later";
+            _faults.Events.Enqueue(2);
 
-            Assert.Equal(1, await shop.SaveChangesAsync(Ct));
+            Assert.Equal(2, await shop.SaveChangesAsync(Ct));
         });
 
     [Theory]
