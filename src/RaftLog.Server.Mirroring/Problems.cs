@@ -460,6 +460,13 @@ internal static class Problems
             $"Check that registry, and the source's schemaRegistry keys in {MirrorSourceKeys.Name}."
         );
 
+    internal static MirrorProblem RegistryCycle { get; } =
+        Error(
+            "registryCycle",
+            "The source's registry follows this cluster's. Two registries that follow each other use up their ids, and neither accepts a shared subject.",
+            $"Register all schemas in this cluster, and remove the source's schemaRegistry.url from {MirrorSourceKeys.Name}."
+        );
+
     internal static MirrorProblem SchemasNotStored(string detail) =>
         Transient(
             "schemasNotStored",

@@ -262,6 +262,9 @@ internal sealed class RegistryService(
                 Workers = _workers,
                 ClusterId = services.Cluster.ClusterId,
                 History = SchemaDecisions.HistoryOf(services.Cluster.Image),
+                SourceClusterId = FollowedSource is { } source
+                    ? services.Cluster.Image.Mirrors.GetValueOrDefault(source)?.ClusterId
+                    : null,
                 TopicId = services.Cluster.Image.TopicsByName.GetValueOrDefault(TopicNames.Schemas)?.Id,
                 RecentIds = new(services.Cluster, services.Time),
                 NowMs = services.Now.UnixMs,

@@ -4,4 +4,5 @@ namespace RaftLog.Admin.Registries;
 /// <param name="ClusterId">The id of its Kafka cluster; null if it reports none.</param>
 /// <param name="History">Changes whenever it may have lost schemas; null if it reports none.</param>
 /// <param name="VersionCount">The number of versions, including soft-deleted ones; null if it reports none.</param>
-internal sealed record RegistryIdentity(string? ClusterId, string? History, int? VersionCount);
+/// <param name="SourceClusterId">The cluster whose registry it follows; null if it reports none.</param>
+internal sealed record RegistryIdentity(string? ClusterId, string? History, int? VersionCount, string? SourceClusterId);

@@ -113,6 +113,7 @@ internal abstract class RemoteRegistry
     {
         var json = await TryGetOptionalAsync("v1/metadata/id", JsonValueKind.Object);
         var history = json?.TryGetProperty("history", out var text) == true ? text.ToString() : null;
+        var source = json?.TryGetProperty("sourceCluster", out var id) == true ? id.ToString() : null;
         int? versions =
             json?.TryGetProperty("versionCount", out var number) == true
             && number.ValueKind == JsonValueKind.Number
@@ -124,7 +125,7 @@ internal abstract class RemoteRegistry
                 json is { ValueKind: JsonValueKind.Object } owner && owner.TryGetProperty(name, out var member)
                     ? member
                     : null;
-        return new(json?.ToString(), history, versions);
+        return new(json?.ToString(), history, versions, source);
     }
 
     internal Task<List<string>> SubjectsAsync(bool withDeleted) =>

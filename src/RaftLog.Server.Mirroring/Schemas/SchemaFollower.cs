@@ -77,8 +77,10 @@ internal sealed class SchemaFollower(
     /// <summary>Returns the problems that a pass would find, and changes nothing.</summary>
     internal Task<List<MirrorProblem>> PreviewAsync(CancellationToken ct) =>
         TryAsync(
-            async (source, _) =>
+            async (source, identity) =>
             {
+                if (identity.SourceClusterId == services.Cluster.ClusterId)
+                    return [Problems.RegistryCycle];
                 var contents = await RegistryContents.ReadAsync(source, IsExcluded, []);
                 return
                 [

@@ -25,6 +25,9 @@ internal sealed class RegistryCall(RegistryRequest request, Dictionary<string, s
     /// <inheritdoc cref="SchemaDecisions.HistoryOf"/>
     internal string? History { get; init; }
 
+    /// <summary>The cluster whose registry this one follows; null for none.</summary>
+    internal string? SourceClusterId { get; init; }
+
     /// <summary>The id of the registry's topic, which differs in a cluster that has started empty again.</summary>
     internal Guid? TopicId { get; init; }
 

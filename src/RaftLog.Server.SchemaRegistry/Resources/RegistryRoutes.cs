@@ -73,6 +73,7 @@ internal static class RegistryRoutes
             },
             ["history"] = $"{call.TopicId:N}{call.History}",
             ["versionCount"] = call.Image.Subjects.Values.Sum(static versions => versions.Count),
+            ["sourceCluster"] = call.SourceClusterId,
         }),
         new("GET /v1/metadata/version", null, static _ => new JsonObject
         {

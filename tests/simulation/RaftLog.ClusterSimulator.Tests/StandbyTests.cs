@@ -89,6 +89,24 @@ public sealed class StandbyTests
         });
 
     [Fact]
+    public Task A_registry_does_not_follow_one_that_follows_it() =>
+        SimulateAsync(async () =>
+        {
+            const string ClusterId = "q1Sh-9_ISia_zwGINzRvyQ";
+            var (primary, standby) = await StartWithRegistryAsync(ClusterId);
+            await RegisterAsync(primary, standby);
+
+            // It stands for the primary, which cannot name a source that is created after it.
+            var reverse = new ScenarioCluster(1, source: standby) { ClusterId = ClusterId };
+            await reverse.StartAsync(1, WithRegistry);
+            var (_, text, _) = await reverse[1]
+                .SendAsync(HttpMethod.Post, $"{AdminContract.ApiPrefix}mirrors/primary/start", "{}");
+
+            Assert.Contains("registryCycle", text, StringComparison.Ordinal);
+            Assert.Empty(reverse.Image(1).Mirrors);
+        });
+
+    [Fact]
     public Task A_version_that_the_standby_had_before_the_mirror_is_reported() =>
         SimulateAsync(async () =>
         {
