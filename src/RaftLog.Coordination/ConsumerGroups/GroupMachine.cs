@@ -346,6 +346,18 @@ public sealed class GroupMachine
     /// <summary>False for a group that is empty or unknown.</summary>
     public bool HasMembers(string groupId) => _context.Branches.HasMembers(groupId);
 
+    /// <summary>Responds with a dictionary of the offsets at which a group would continue in some partitions.</summary>
+    public GroupDecision DecideListPositions(
+        IRequestHandle handle,
+        string groupId,
+        IEnumerable<TopicPartition> partitions
+    )
+    {
+        var decision = _context.Decision.Begin();
+        decision.Respond(handle, _offsets.ListPositions(groupId, partitions));
+        return decision;
+    }
+
     /// <summary>Lists the copied offsets. The response has each group's partitions.</summary>
     public GroupDecision DecideListMirroredOffsets(IRequestHandle handle)
     {

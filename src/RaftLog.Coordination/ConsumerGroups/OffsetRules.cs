@@ -2,6 +2,7 @@ using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups.Classic;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -135,6 +136,15 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
             || context.Offsets.PrecedesElection(new(groupId, topic, partition))
             || Usable(topic, partition, stored)?.Branch != stored.Branch
         );
+
+    internal Dictionary<TopicPartition, long> ListPositions(string groupId, IEnumerable<TopicPartition> partitions) =>
+        (
+            from name in partitions
+            let stored = context.Offsets.Find(groupId, name.Topic, name.Partition)
+            let position = stored is null ? null : Usable(name.Topic, name.Partition, stored)?.Position
+            where position >= 0
+            select (name, position.Value)
+        ).ToDictionary();
 
     internal void DecideDelete(in GroupCaller caller, OffsetDeleteRequest request)
     {

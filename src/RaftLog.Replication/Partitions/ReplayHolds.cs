@@ -3,33 +3,44 @@ using RaftLog.Primitives;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// The offsets at which groups repeat records after a recovery (ADR 0044). Retention stops before them, because it
+/// The offsets of the groups that repeat records after a recovery (ADR 0044). Retention stops before them, because it
 /// would send such a group to <c>auto.offset.reset</c>. Used only on the pump.
 /// </summary>
-internal sealed class ReplayHolds
+public sealed class ReplayHolds
 {
-    private const long DurationMs = 3_600_000;
+    /// <summary>The time for which retention waits for a group.</summary>
+    public static readonly TimeSpan Duration = TimeSpan.FromHours(1);
 
-    private readonly Dictionary<Offset, (Offset End, long UntilMs)> _holds = [];
+    private readonly Dictionary<string, Hold> _holds = [];
 
-    /// <summary>A repeated call does not extend a hold, so a stalled group cannot stop retention.</summary>
-    /// <param name="from">The group's offset.</param>
-    /// <param name="end">The end of the log. The hold ends when later records expire, which bounds its size.</param>
+    /// <summary>Only a group's first call sets the limits, so a stalled group cannot stop retention.</summary>
+    /// <param name="group">The group's id.</param>
+    /// <param name="offset">Its committed offset.</param>
+    /// <param name="end">The end of the log.</param>
     /// <param name="nowMs">The current time.</param>
-    internal void Add(Offset from, Offset end, long nowMs) => _holds.TryAdd(from, (end, nowMs + DurationMs));
+    internal void Set(string group, Offset offset, Offset end, long nowMs) =>
+        _holds[group] = _holds.TryGetValue(group, out var hold)
+            ? hold with
+            {
+                Offset = offset,
+            }
+            : new(offset, end.Value - offset.Value, nowMs + (long)Duration.TotalMilliseconds);
 
     /// <summary>Returns the offset up to which retention may delete, and forgets the holds that have ended.</summary>
     internal Offset Limit(Offset expiredEnd, long nowMs)
     {
         var limit = expiredEnd;
-        foreach (var (from, (end, untilMs)) in _holds)
+        foreach (var (group, hold) in _holds)
         {
-            if (expiredEnd > end || nowMs >= untilMs)
-                _holds.Remove(from);
-            else
-                limit = Offset.Min(limit, from);
+            if (nowMs >= hold.UntilMs)
+                _holds.Remove(group);
+            else if (expiredEnd.Value - hold.Offset.Value <= hold.Backlog)
+                limit = Offset.Min(limit, hold.Offset);
         }
 
         return limit;
     }
+
+    /// <param name="Backlog">The group's first lag. No more expired records are kept for it.</param>
+    private readonly record struct Hold(Offset Offset, long Backlog, long UntilMs);
 }

@@ -32,8 +32,6 @@ internal sealed record HandlerServices
 
     public LeaderOffsetFetcher LeaderOffsets => new(Cluster, Partitions, Peers);
 
-    public ReplayAnnouncer Replays => new(Cluster, Partitions, Peers);
-
     /// <summary>Calls other brokers. By default there are none.</summary>
     public IPeerCalls Peers
     {

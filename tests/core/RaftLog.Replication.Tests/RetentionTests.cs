@@ -37,20 +37,25 @@ public class RetentionTests
     }
 
     [Fact]
-    public void A_replay_holds_only_the_records_that_precede_it()
+    public void Retention_follows_a_replay_unless_that_falls_further_behind_than_its_first_backlog()
     {
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
         var partition = broker.Open(AWeek);
         Produce(broker, partition, Ago(broker, Day * 30));
         Produce(broker, partition, Ago(broker, Day * 25));
-        partition.HoldForReplay(new(1));
 
-        Enforce(broker);
-        Assert.Equal(1, partition.Status.LogStartOffset.Value);
-
+        Assert.Equal(1, StartAfter(committed: 1));
         Produce(broker, partition, Ago(broker, Day * 20));
-        Enforce(broker);
-        Assert.Equal(3, partition.Status.LogStartOffset.Value);
+        Assert.Equal(2, StartAfter(committed: 2));
+        Produce(broker, partition, Ago(broker, Day * 15));
+        Assert.Equal(4, StartAfter(committed: 2));
+
+        long StartAfter(long committed)
+        {
+            partition.HoldForReplay("billing", new(committed));
+            Enforce(broker);
+            return partition.Status.LogStartOffset.Value;
+        }
     }
 
     [Fact]

@@ -180,20 +180,7 @@ public sealed class RestoreLossTests : RecoveryScenario
         SimulateAsync(
             async () =>
             {
-                await StartStandaloneAsync();
-                await Cluster.ProduceAsync(Output.Topic);
-                var backup = await BackUpAsync();
-                var deleted = Cluster.Image(1).TopicsByName[Output.Topic].Id.ToKafkaString();
-                await Cluster.Operator.TryDeleteTopicAsync(Output.Topic);
-                await Cluster.Operator.CreateTopicAsync(Output.Topic, partitions: 1, replicas: 1);
-                await Cluster.Operator.CommitAsync("g", Output, await Cluster.ProduceAsync(Output.Topic) + 1);
-                var configs = new Dictionary<string, string> { [TopicConfigs.RetentionMs] = "1000" };
-                await RestoreAsync(backup, new(Output.Topic, TopicId: deleted, Replace: true, Configs: configs));
-                Assert.Single(await ReadAsync());
-
-                if (isRunning)
-                    await new ClassicMember(Cluster.NewClient("member"), "g", Output.Topic).JoinAsync();
-                Assert.Equal(0, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+                await RewindIntoExpiredRecordsAsync(isRunning);
 
                 await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(10));
                 Assert.Equal(isRunning ? 1 : 0, (await ReadAsync()).Count());
@@ -201,6 +188,22 @@ public sealed class RestoreLossTests : RecoveryScenario
                 Assert.Empty(await ReadAsync());
             },
             durationMax: TimeSpan.FromHours(2)
+        );
+
+    [Fact]
+    public Task Retention_follows_the_commits_of_a_rewound_group() =>
+        SimulateAsync(
+            async () =>
+            {
+                await RewindIntoExpiredRecordsAsync(isRunning: true);
+                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(10));
+
+                await Cluster.Operator.CommitAsync("g", Output, 1);
+
+                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(10));
+                Assert.Empty(await ReadAsync());
+            },
+            durationMax: TimeSpan.FromHours(1)
         );
 
     [Fact]
@@ -332,4 +335,23 @@ public sealed class RestoreLossTests : RecoveryScenario
                 each.EndsWith("may lack records: billing.", StringComparison.Ordinal)
             );
         });
+
+    /// <summary>Restores a deleted topic with one expired record, at which the group <c>g</c> continues.</summary>
+    private async Task RewindIntoExpiredRecordsAsync(bool isRunning)
+    {
+        await StartStandaloneAsync();
+        await Cluster.ProduceAsync(Output.Topic);
+        var backup = await BackUpAsync();
+        var deleted = Cluster.Image(1).TopicsByName[Output.Topic].Id.ToKafkaString();
+        await Cluster.Operator.TryDeleteTopicAsync(Output.Topic);
+        await Cluster.Operator.CreateTopicAsync(Output.Topic, partitions: 1, replicas: 1);
+        await Cluster.Operator.CommitAsync("g", Output, await Cluster.ProduceAsync(Output.Topic) + 1);
+        var configs = new Dictionary<string, string> { [TopicConfigs.RetentionMs] = "1000" };
+        await RestoreAsync(backup, new(Output.Topic, TopicId: deleted, Replace: true, Configs: configs));
+        Assert.Single(await ReadAsync());
+
+        if (isRunning)
+            await new ClassicMember(Cluster.NewClient("member"), "g", Output.Topic).JoinAsync();
+        Assert.Equal(0, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+    }
 }

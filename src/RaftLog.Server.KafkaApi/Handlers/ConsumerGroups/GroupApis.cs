@@ -84,7 +84,11 @@ internal static class GroupApis
                         authorizer,
                         cluster,
                         groups,
-                        new(services.LeaderOffsets, services.Replays, services.Time)
+                        new(
+                            services.LeaderOffsets,
+                            new(groups, new(cluster, services.Partitions, services.Peers), services.Time),
+                            services.Time
+                        )
                     ),
                     cluster,
                     services.Leadership,

@@ -3,6 +3,7 @@ using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.CoordinatorRuntime.Groups;
 
 namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 
@@ -10,7 +11,7 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 /// Protects an offset that a recovery has chosen from retention (ADR 0044), because <c>auto.offset.reset</c> would skip
 /// the group's backlog. A consumer gets at least the log start offset, and retention then waits for its group.
 /// </summary>
-internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, ReplayAnnouncer replays, TimeProvider time)
+internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, ReplayFollower replays, TimeProvider time)
 {
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(2);
 
@@ -44,11 +45,9 @@ internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, ReplayAnnounc
             select (Name: name, Row: row)
         ).ToList();
         using var timeout = new CancellationTokenSource(LookupTimeout, time);
-        var announcing = candidates is { IsRunning: true }
-            ? replays.AnnounceAsync(offsets.Select(static each => (each.Name, each.Row.CommittedOffset)), timeout.Token)
-            : Task.CompletedTask;
+        if (candidates is { IsRunning: true })
+            replays.Follow(response.GroupId, candidates.Partitions);
         var starts = await leaders.FindStartsAsync([.. offsets.Select(static each => each.Name)], timeout.Token);
-        await announcing;
         foreach (var (name, row) in offsets)
         {
             if (row.CommittedOffset >= starts.GetValueOrDefault(name))
