@@ -50,9 +50,8 @@ public sealed class OutboxOptions
     public bool AllowsClusterChange { get; set; }
 
     /// <summary>
-    /// Called in each <c>SaveChanges</c> after the interceptors, and before each savepoint, to add records for the
-    /// entities' domain events. It must remove each event after adding its record, which a failed save keeps. A
-    /// synchronous save blocks on it.
+    /// Called in each <c>SaveChanges</c> after the interceptors, to add records for the entities' domain events. It
+    /// must remove each event after adding its record, which a failed save keeps. A synchronous save blocks on it.
     /// </summary>
     public Func<DbContext, CancellationToken, ValueTask>? OnSaving { get; set; }
 

@@ -69,9 +69,6 @@ internal sealed class PendingRecords(DbContext context)
 
     internal bool IsInSave => InterceptorDepth > 0;
 
-    /// <summary>True while the hook collects events for a savepoint.</summary>
-    internal bool IsBeforeSavepoint { get; set; }
-
     /// <summary>True while a save uses the database. Its transaction and savepoint are not the application's.</summary>
 #pragma warning disable EF1001 // No public API tells such a save from one that an interceptor's exception has ended.
     internal bool IsWriting => context.GetService<IStateManager>().SavingChanges;
@@ -98,7 +95,7 @@ internal sealed class PendingRecords(DbContext context)
         _dropped.OnAdded(row);
         var record = new PendingRecord(row, context.ContextId)
         {
-            IsEvent = _overridesSave || IsBeforeSavepoint,
+            IsEvent = _overridesSave,
             Transaction = CurrentTransaction,
             FollowsSavepoint = CurrentTransaction?.Equals(_transactionWithSavepoint) == true,
         };

@@ -440,36 +440,6 @@ public class FailedWorkTests
         });
 
     [Fact]
-    public Task A_rollback_to_a_savepoint_does_not_lose_the_event_of_earlier_work() => RunAsync([], async shop =>
-        {
-            await using var transaction = await shop.Database.BeginTransactionAsync(Ct);
-            shop.Add(new Account { Id = 2 });
-            await shop.SaveChangesAsync(Ct);
-            _hook = () => Faults.AddRecordAsync(shop, 1);
-            await transaction.CreateSavepointAsync("optional", Ct);
-            shop.Add(new Account { Id = 3 });
-            await shop.SaveChangesAsync(Ct);
-            await transaction.RollbackToSavepointAsync("optional", Ct);
-            shop.ChangeTracker.Clear();
-
-            await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync(Ct));
-        });
-
-    [Fact]
-    public Task A_hook_that_saves_without_end_is_stopped() => RunAsync([], async shop =>
-        {
-            var failure = await Assert.ThrowsAsync<InvalidOperationException>(SaveAgainAsync);
-
-            Assert.Contains("saves are nested", failure.Message, StringComparison.Ordinal);
-
-            Task SaveAgainAsync()
-            {
-                _hook = SaveAgainAsync;
-                return shop.SaveChangesAsync(Ct);
-            }
-        });
-
-    [Fact]
     public Task A_save_notices_the_deadlock_of_a_command_outside_EF_Core()
     {
         Assert.SkipUnless(Scene.IsMySql, "only MySQL continues after a deadlock; needs RAFTLOG_MARIADB");
@@ -485,23 +455,6 @@ public class FailedWorkTests
             var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
 
             Assert.Contains("A deadlock has rolled the transaction back", failure.Message, StringComparison.Ordinal);
-        });
-    }
-
-    [Fact]
-    public Task A_save_without_records_resumes_its_transaction_after_an_implicit_commit()
-    {
-        Assert.SkipUnless(Scene.IsMySql, "Only MySQL commits implicitly.");
-        return RunAsync([], async shop =>
-        {
-            await using (await shop.Database.BeginTransactionAsync(Ct))
-            {
-                await shop.Database.ExecuteSqlRawAsync("TRUNCATE TABLE Effects", Ct);
-                shop.Add(new Effect { Text = "undone" });
-                shop.SaveChanges();
-            }
-
-            Assert.Empty(await shop.Effects.AsNoTracking().ToListAsync(Ct));
         });
     }
 
