@@ -54,7 +54,10 @@ internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cl
             where !incomplete.Any(each => each.Partition == id && each.Lost is null or [])
             where
                 leaders[id]
-                    .Any(each => each.AgeMs != 0 || (continues && each.End > points[index].Backup?.EndOffset.Value))
+                    .Any(each =>
+                        each.AgeMs > 0
+                        || (continues && (each.AgeMs is null || each.End > points[index].Backup?.EndOffset.Value))
+                    )
             select index
         ).ToHashSet();
         return Array.ConvertAll(points, point =>

@@ -69,6 +69,26 @@ public sealed class RestoreLossTests : RecoveryScenario
         });
 
     [Fact]
+    public Task An_idle_topic_without_uploads_can_be_replaced() =>
+        SimulateAsync(async () =>
+        {
+            await StartStandaloneAsync();
+            await Cluster.ProduceAsync(Output.Topic);
+            var backup = await BackUpAsync();
+            await Cluster.Operator.CreateTopicAsync("idle", partitions: 1, replicas: 1);
+            await Cluster.Operator.SetConfigAsync(
+                ConfigResourceType.Topic,
+                "idle",
+                TopicConfigs.RemoteLogCopyDisable,
+                "true"
+            );
+
+            Assert.NotNull(
+                await Api.RestoreAsync(backup, new TopicRestoreRequest(Output.Topic, "idle", Replace: true))
+            );
+        });
+
+    [Fact]
     public Task A_replacement_keeps_the_records_that_an_earlier_election_has_lost() =>
         SimulateAsync(async () =>
         {
