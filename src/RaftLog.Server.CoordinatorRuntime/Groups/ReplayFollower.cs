@@ -36,6 +36,7 @@ internal sealed class ReplayFollower(GroupCoordinator groups, ReplayAnnouncer an
 
     private async Task RunAsync(string groupId)
     {
+        await Task.Yield(); // The caller may be the coordinator's loop.
         var started = time.GetTimestamp();
         while (time.GetElapsedTime(started) < ReplayHolds.Duration && await ReadOffsetsAsync(groupId) is { } offsets)
         {

@@ -1,4 +1,5 @@
 using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
@@ -30,7 +31,7 @@ internal sealed class OffsetFetchHandler(
     protected override void Handle(RequestContext context, OffsetFetchRequest request)
     {
         var requested = GroupsOf(context, request);
-        var candidates = new OutdatedOffsets.Candidates?[requested.Count];
+        var candidates = new HashSet<TopicPartition>?[requested.Count];
         var fanOut = new GroupFanOut<OffsetFetchResponse.Group>(coordinator, context, requested.Count, rows =>
         {
             if (Array.Exists(candidates, static each => each is not null))
@@ -142,7 +143,7 @@ internal sealed class OffsetFetchHandler(
         RequestContext context,
         OffsetFetchRequest request,
         OffsetFetchResponse.Group[] rows,
-        OutdatedOffsets.Candidates?[] candidates
+        HashSet<TopicPartition>?[] candidates
     )
     {
         await Task.WhenAll(rows.Zip(candidates, outdated.RaiseAsync));
@@ -155,7 +156,7 @@ internal sealed class OffsetFetchHandler(
         int index,
         OffsetFetchRequest.Group group,
         bool requireStable,
-        OutdatedOffsets.Candidates?[] candidates
+        HashSet<TopicPartition>?[] candidates
     )
     {
         if (!authorizer.AllowsGroup(context, AclOperation.Describe, group.GroupId))
@@ -178,7 +179,7 @@ internal sealed class OffsetFetchHandler(
             group.GroupId,
             (machine, caller) =>
             {
-                candidates[index] = OutdatedOffsets.Find(machine, accepted);
+                candidates[index] = outdated.Find(machine, image, accepted);
                 return machine.DecideOffsetFetch(caller, accepted, requireStable);
             },
             error => Failed(group, error),

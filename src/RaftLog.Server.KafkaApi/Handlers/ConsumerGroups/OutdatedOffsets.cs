@@ -1,5 +1,6 @@
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
@@ -16,37 +17,44 @@ internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, ReplayFollowe
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Returns the partitions whose offsets may be outdated. A request of all topics has none, because it lists the
-    /// stored offsets for an admin tool. Runs in the coordinator's loop.
+    /// Returns the partitions whose offsets may be outdated, and has retention wait for the group. A request of all
+    /// topics has none, because it lists the stored offsets for an admin tool. Runs in the coordinator's loop.
     /// </summary>
-    internal static Candidates? Find(GroupMachine machine, OffsetFetchRequest.Group request)
+    internal HashSet<TopicPartition>? Find(GroupMachine machine, MetadataImage image, OffsetFetchRequest.Group request)
     {
-        HashSet<TopicPartition>? found = null;
+        (HashSet<TopicPartition>? outdated, List<TopicPartition>? replayed) = (null, null);
         foreach (var topic in request.Topics ?? [])
         {
+            // Its trims were held back, so an offset that an operator has set may be among expired records too.
+            var isJustPromoted = image.TopicsByName.GetValueOrDefault(topic.Name)?.Mirror?.PromotedAtMs > 0;
             foreach (var index in topic.PartitionIndexes)
             {
-                if (machine.HasRecoveredOffset(request.GroupId, new(topic.Name, index)))
-                    (found ??= []).Add(new(topic.Name, index));
+                var name = new TopicPartition(topic.Name, index);
+                var isRecovered = machine.HasRecoveredOffset(request.GroupId, name);
+                if (isRecovered)
+                    (outdated ??= []).Add(name);
+                if (isRecovered || isJustPromoted)
+                    (replayed ??= []).Add(name);
             }
         }
 
-        return found is null ? null : new(found, machine.HasMembers(request.GroupId));
+        // A lag monitor also reads the offsets of groups that do not run.
+        if (replayed is not null && machine.HasMembers(request.GroupId))
+            replays.Follow(request.GroupId, replayed);
+        return outdated;
     }
 
     /// <summary>Leaves the offset of a partition whose leader does not respond. Never throws.</summary>
-    internal async Task RaiseAsync(OffsetFetchResponse.Group response, Candidates? candidates)
+    internal async Task RaiseAsync(OffsetFetchResponse.Group response, HashSet<TopicPartition>? partitions)
     {
         var offsets = (
             from topic in response.Topics
             from row in topic.Partitions
             let name = new TopicPartition(topic.Name, row.PartitionIndex)
-            where row.CommittedOffset >= 0 && candidates?.Partitions.Contains(name) == true
+            where row.CommittedOffset >= 0 && partitions?.Contains(name) == true
             select (Name: name, Row: row)
         ).ToList();
         using var timeout = new CancellationTokenSource(LookupTimeout, time);
-        if (candidates is { IsRunning: true })
-            replays.Follow(response.GroupId, candidates.Partitions);
         var starts = await leaders.FindStartsAsync([.. offsets.Select(static each => each.Name)], timeout.Token);
         foreach (var (name, row) in offsets)
         {
@@ -56,8 +64,4 @@ internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, ReplayFollowe
             row.Metadata = FinishedLetters.RewindMetadata(row.Metadata ?? "");
         }
     }
-
-    /// <param name="Partitions">The partitions whose offsets a recovery has chosen.</param>
-    /// <param name="IsRunning">False for a group without members, whose offsets a lag monitor may be reading.</param>
-    internal sealed record Candidates(HashSet<TopicPartition> Partitions, bool IsRunning);
 }
