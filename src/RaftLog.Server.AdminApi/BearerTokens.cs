@@ -38,23 +38,18 @@ internal sealed class BearerTokens : IDisposable
         return shared.Count == 0 ? null : new BearerTokens(shared, owned: null);
     }
 
-    /// <summary>Returns the first verdict that accepts the token, or else the reasons of all.</summary>
+    /// <summary>Returns the verdict of the validators that accept the token, or else the reasons of all.</summary>
     internal async Task<TokenVerdict> AuthenticateAsync(string token)
     {
         List<TokenVerdict> verdicts = [];
         foreach (var validator in _validators)
-        {
-            var verdict = await validator.AuthenticateAsync(token);
-            if (verdict is { User: not null, Groups: [] })
-                return verdict;
-            verdicts.Add(verdict);
-        }
+            verdicts.Add(await validator.AuthenticateAsync(token));
 
-        // Under another name, a member of a group would keep its allow ACLs, and escape the user's deny ACLs.
+        // Under another name, or with other groups, a user would escape its deny ACLs.
         if (verdicts.FindAll(static each => each.User is not null) is [var first, .. var others])
-            return others.TrueForAll(each => each.User == first.User)
+            return others.TrueForAll(each => each.User == first.User && each.Groups.SequenceEqual(first.Groups))
                 ? first
-                : new(null, TimeSpan.Zero, "the listeners give it different user names; set admin.oauth");
+                : new(null, TimeSpan.Zero, "the listeners give it different names or groups; set admin.oauth");
         return new(null, TimeSpan.Zero, string.Join(", or ", verdicts.Select(static each => each.Problem).Distinct()))
         {
             IsPostponed = verdicts.Exists(static each => each.IsPostponed),

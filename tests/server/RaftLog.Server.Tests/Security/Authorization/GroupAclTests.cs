@@ -65,7 +65,7 @@ public sealed class GroupAclTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_admin_API_rejects_a_member_whom_two_listeners_name_differently()
+    public async Task The_admin_API_rejects_a_user_whom_two_listeners_name_differently()
     {
         await _broker.StartAsync(options =>
         {
@@ -95,7 +95,7 @@ public sealed class GroupAclTests : IAsyncDisposable
 
         async Task<HttpStatusCode> SendAsync(string email)
         {
-            var token = _broker.Issuer.TokenFor("root", more: $$""","email":"{{email}}","groups":["staff"]""");
+            var token = _broker.Issuer.TokenFor("root", more: $",\"email\":\"{email}\"");
             return (await _broker.WithToken(token).SendAsync("topics")).Status;
         }
     }
