@@ -56,11 +56,14 @@ internal sealed class DownConverter(byte magic, int requestedBytesMax)
         var header = reader.Header;
         var hasAppendTime = header.TimestampType == TimestampType.LogAppendTime;
         var records = reader.Records;
+
+        // A batch that Kafka has accepted can have several records with one offset.
+        var start = partition.Position;
         while (records.MoveNext())
         {
             var record = records.Current;
             var offset = header.BaseOffset.Value + record.OffsetDelta;
-            if (offset < partition.Position)
+            if (offset < start)
                 continue;
             var message = new LegacyMessage
             {
