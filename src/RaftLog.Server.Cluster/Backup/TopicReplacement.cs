@@ -66,12 +66,15 @@ internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cl
     }
 
     /// <summary>
-    /// A broker that is down may have the last copy of such a partition's newest records, or of those that its unclean
-    /// election has lost.
+    /// Returns the partitions whose logs may be the last copy: those without complete uploads, and those whose records
+    /// an unclean election has lost, if a broker is down.
     /// </summary>
     internal async Task<List<int>> ListNotUploadedAsync(IReadOnlyList<PartitionUpload> incomplete)
     {
-        var uploaded = (await backup.Progress.ReadLeadersAsync()).Select(static each => each.Partition).ToHashSet();
+        var uploaded = (await backup.Progress.ReadLeadersAsync())
+            .Where(static each => each.AgeMs is not null)
+            .Select(static each => each.Partition)
+            .ToHashSet();
         uploaded.ExceptWith(incomplete.Select(static each => each.Partition));
         var isAnyBrokerDown = cluster.Image.Brokers.Values.Any(static each => each.IsFenced);
         return

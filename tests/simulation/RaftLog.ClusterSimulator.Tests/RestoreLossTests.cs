@@ -69,7 +69,7 @@ public sealed class RestoreLossTests : RecoveryScenario
         });
 
     [Fact]
-    public Task An_idle_topic_without_uploads_can_be_replaced() =>
+    public Task An_idle_topic_without_uploads_is_replaced_and_its_log_is_kept() =>
         SimulateAsync(async () =>
         {
             await StartStandaloneAsync();
@@ -83,9 +83,12 @@ public sealed class RestoreLossTests : RecoveryScenario
                 "true"
             );
 
+            await Cluster.ProduceAsync("idle");
+
             Assert.NotNull(
                 await Api.RestoreAsync(backup, new TopicRestoreRequest(Output.Topic, "idle", Replace: true))
             );
+            await EventuallyAsync(() => Cluster.Quarantined(1).Count == 1);
         });
 
     [Fact]
