@@ -77,10 +77,8 @@ internal sealed class SchemaFollower(
     /// <summary>Returns the problems that a pass would find, and changes nothing.</summary>
     internal Task<List<MirrorProblem>> PreviewAsync(CancellationToken ct) =>
         TryAsync(
-            async (source, identity) =>
+            async (source, _) =>
             {
-                if (identity.SourceClusterId == services.Cluster.ClusterId)
-                    return [Problems.RegistryCycle];
                 var contents = await RegistryContents.ReadAsync(source, IsExcluded, []);
                 return
                 [
@@ -149,6 +147,8 @@ internal sealed class SchemaFollower(
         {
             using var source = new SourceRegistry(options, password, services, ct);
             var identity = await source.ReadIdentityAsync();
+            if (identity.SourceClusterId == services.Cluster.ClusterId)
+                return [Problems.RegistryCycle];
             return identity.ClusterId == services.Cluster.ClusterId
                 ? [Problems.RegistryUnreadable("schemaRegistry.url leads to this cluster's own registry.")]
                 : await pass(source, identity);
