@@ -22,25 +22,21 @@ internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, ReplayFollowe
     /// </summary>
     internal HashSet<TopicPartition>? Find(GroupMachine machine, MetadataImage image, OffsetFetchRequest.Group request)
     {
-        (HashSet<TopicPartition>? outdated, List<TopicPartition>? replayed) = (null, null);
+        HashSet<TopicPartition>? outdated = null;
         foreach (var topic in request.Topics ?? [])
         {
             // Its trims were held back, so an offset that an operator has set may be among expired records too.
             var isJustPromoted = image.TopicsByName.GetValueOrDefault(topic.Name)?.Mirror?.PromotedAtMs > 0;
             foreach (var index in topic.PartitionIndexes)
             {
-                var name = new TopicPartition(topic.Name, index);
-                var isRecovered = machine.HasRecoveredOffset(request.GroupId, name);
-                if (isRecovered)
-                    (outdated ??= []).Add(name);
-                if (isRecovered || isJustPromoted)
-                    (replayed ??= []).Add(name);
+                if (isJustPromoted || machine.HasRecoveredOffset(request.GroupId, new(topic.Name, index)))
+                    (outdated ??= []).Add(new(topic.Name, index));
             }
         }
 
         // A lag monitor also reads the offsets of groups that do not run.
-        if (replayed is not null && machine.HasMembers(request.GroupId))
-            replays.Follow(request.GroupId, replayed);
+        if (outdated is not null && machine.HasMembers(request.GroupId))
+            replays.Follow(request.GroupId, outdated);
         return outdated;
     }
 
