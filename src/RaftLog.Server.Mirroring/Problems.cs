@@ -95,6 +95,13 @@ internal static class Problems
     internal static MirrorProblem StillWritten { get; } =
         Transient("stillWritten", "The source is still receiving records.", "Stop the producers at the source.");
 
+    internal static MirrorProblem BelowMinIsr { get; } =
+        Transient(
+            "belowMinIsr",
+            "The partition is below its min.insync.replicas at the source, so records that were written with acks=1 may not be readable yet.",
+            "Start the source's missing brokers, or lower that config there."
+        );
+
     internal static MirrorProblem OpenTransaction { get; } =
         Transient(
             "openTransaction",
@@ -464,7 +471,7 @@ internal static class Problems
         Error(
             "registryCycle",
             "The source's registry follows this cluster's. Two registries that follow each other use up their ids, and neither accepts a shared subject.",
-            $"Register all schemas in this cluster, and remove the source's schemaRegistry.url from {MirrorSourceKeys.Name}."
+            $"Register all schemas in one cluster, and remove schemaRegistry.url from its {MirrorSourceKeys.Name}. It can then ignore schemasNotCopied."
         );
 
     internal static MirrorProblem SchemasNotStored(string detail) =>

@@ -1,3 +1,5 @@
+using System.Globalization;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Server.Mirroring.Schemas;
 using RaftLog.Server.Mirroring.Sources;
@@ -75,6 +77,11 @@ internal sealed class Promotion(
         var reports = await target.GatherAsync(ct);
         problems.AddRange(ends.Unknown);
         problems.AddRange(
+            survey
+                .Topics.Where(each => names.Contains(each.Name))
+                .SelectMany(each => FindHeldWrites(survey.Metadata, each))
+        );
+        problems.AddRange(
             ends.Known.SelectMany(end =>
                 Compare(reports[end.Key], end.Value).Select(each => each.For(end.Key.ToString()))
             )
@@ -131,6 +138,16 @@ internal sealed class Promotion(
         );
         return found with { Groups = found.Groups.FindAll(static group => group.Offsets.Count > 0) };
     }
+
+    /// <summary>Below its minimum ISR, Kafka acknowledges acks=1, but does not advance the high watermark.</summary>
+    private static IEnumerable<MirrorProblem> FindHeldWrites(SourceMetadata metadata, SourceTopic topic) =>
+        from config in topic.Configs
+        where config.Name == TopicConfigs.MinInsyncReplicas
+        from partition in metadata.ListBelow(
+            topic.Name,
+            int.TryParse(config.Value, CultureInfo.InvariantCulture, out var min) ? min : 1
+        )
+        select Problems.BelowMinIsr.For($"{partition}");
 
     private static IEnumerable<MirrorProblem> Compare(MirrorPartition copy, long sourceEnd) =>
         copy switch

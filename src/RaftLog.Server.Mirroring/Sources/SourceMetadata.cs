@@ -64,6 +64,12 @@ internal sealed class SourceMetadata(MetadataResponse response)
 
     internal bool Has(TopicPartition name) => name.Partition < PartitionCountOf(name.Topic);
 
+    /// <summary>Returns a topic's partitions whose ISR is below the minimum, which their replicas cap.</summary>
+    internal IEnumerable<TopicPartition> ListBelow(string topic, int inSyncMin) =>
+        from each in _topics.GetValueOrDefault(topic)?.Partitions ?? []
+        where each.IsrNodes.Count < Math.Min(inSyncMin, each.ReplicaNodes.Count)
+        select new TopicPartition(topic, each.PartitionIndex);
+
     /// <summary>Omits the partitions that the source lacks.</summary>
     internal Dictionary<TopicPartition, int> EpochsOf(IEnumerable<TopicPartition> names) =>
         names.Where(_partitions.ContainsKey).ToDictionary(static name => name, name => _partitions[name].LeaderEpoch);

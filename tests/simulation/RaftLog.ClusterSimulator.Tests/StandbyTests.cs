@@ -303,7 +303,7 @@ public sealed class StandbyTests
         });
 
     [Fact]
-    public Task A_copied_offset_follows_a_trim_that_the_promotion_has_missed_until_a_client_commits() =>
+    public Task After_a_promotion_a_copied_offset_follows_a_trim_and_so_does_a_seek() =>
         SimulateAsync(async () =>
         {
             var (primary, standby) = await StartMirrorAsync();
@@ -315,7 +315,33 @@ public sealed class StandbyTests
             Assert.Equal(end, (await standby.Operator.FetchOffsetAsync(Group, Orders)).CommittedOffset);
 
             await standby.Operator.CommitAsync(Group, Orders, 0);
-            Assert.Equal(0, (await standby.Operator.FetchOffsetAsync(Group, Orders)).CommittedOffset);
+            Assert.Equal(end, (await standby.Operator.FetchOffsetAsync(Group, Orders)).CommittedOffset);
+        });
+
+    [Fact]
+    public Task A_planned_promotion_waits_for_the_minimum_ISR_of_the_source() =>
+        SimulateAsync(async () =>
+        {
+            var primary = new ScenarioCluster(3);
+            await primary.StartAllAsync(1, 2, 3);
+            await primary.CreateAsync(Orders.Topic, [1, 2, 3]);
+            await primary.Operator.SetConfigAsync(
+                ConfigResourceType.Topic,
+                Orders.Topic,
+                TopicConfigs.MinInsyncReplicas,
+                "3"
+            );
+            var standby = new ScenarioCluster(1, source: primary);
+            await standby.StartAsync(1);
+            await ApplyAsync(standby, "start", "{}");
+            await primary.StopAsync(3);
+            await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(1));
+
+            var (_, text, _) = await standby[1]
+                .SendAsync(HttpMethod.Post, $"{AdminContract.ApiPrefix}mirrors/primary/promote", "{}");
+
+            Assert.Contains("belowMinIsr", text, StringComparison.Ordinal);
+            Assert.True(standby.Image(1).TopicsByName[Orders.Topic].IsMirrored);
         });
 
     [Fact]
