@@ -10,6 +10,7 @@ internal static class ProblemKinds
     [
         (ProblemCodes.BrokerDown, "Down or unreachable"),
         (ProblemCodes.Certificate, "Certificate expired"),
+        (ProblemCodes.Keytab, "Keytab unusable"),
         (ProblemCodes.DiskOffline, "Log directory offline"),
         (ProblemCodes.DiskFull, "Disk full, produce requests are rejected"),
         (ProblemCodes.SlowDisk, "Disk slow or hung"),

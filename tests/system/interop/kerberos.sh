@@ -49,7 +49,7 @@ listeners:
     advertised: $bootstrap
     security: saslPlaintext
     sasl:
-      mechanisms: [GSSAPI]
+      mechanisms: [GSSAPI, SCRAM-SHA-512]
       kerberos:
         keytab: $work/$1.keytab
         principalRules: ['RULE:[1:\$1](Robot)/L', 'RULE:[2:\$1/\$2](billing.*)', DEFAULT]
@@ -133,6 +133,14 @@ has_empty_keytab() {
     expect 'keytab .* has no readable key' curl -s "$admin_url/readyz?verbose" &&
     mv "$work/good.keytab" "$work/broker.keytab" && raftlog topic list
 }
+health_names_keytab() {
+  start_kerberos broker && mv "$work/broker.keytab" "$work/good.keytab" || return
+  rejects 'Kerberos authentication fails on broker' "$cli" cluster health -b "$bootstrap" --admin-url "$admin_url" \
+    --sasl-user admin --sasl-password-file "$work/password"
+  local status=$?
+  mv "$work/good.keytab" "$work/broker.keytab" && return $status
+}
+check "cluster health names a missing keytab" health_names_keytab
 check "an empty keytab is logged and reported, and clients get a retriable error" has_empty_keytab
 loses_replay_cache() {
   mkdir "$work/cache" && start_kerberos broker env KRB5RCACHEDIR="$work/cache" && rm -r "$work/cache" &&
