@@ -438,7 +438,7 @@ public sealed class Partition : IReplicaListener
     /// <param name="group">The group's id.</param>
     /// <param name="offset">Its committed offset.</param>
     public void HoldForReplay(string group, Offset offset) =>
-        _pump.Post(() => _retention.Replays.Set(group, offset, _log.Store.EndOffset, _log.NowMs));
+        _pump.Post(() => _retention.Replays.Set(group, offset, _log.NowMs));
 
     /// <summary>On the leader, proposes a trim of the whole segments that exceed the retention limits.</summary>
     /// <returns>Completes when the trim is committed or has failed.</returns>

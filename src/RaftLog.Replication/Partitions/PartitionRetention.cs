@@ -42,7 +42,7 @@ internal sealed class PartitionRetention(
             return null;
         var newStart = shares.LimitRetention(ExpiredEnd(settings, nowMs), settings);
         if (!IsOutOfSpace)
-            newStart = Replays.Limit(newStart, nowMs);
+            newStart = Replays.Limit(newStart, _log.EndOffset, nowMs);
         if (newStart <= Offset.Max(partition.Status.LogStartOffset, state.PendingLogStartOffset))
             return null;
         var reason =

@@ -16,22 +16,22 @@ public sealed class ReplayHolds
     /// <summary>Only a group's first call sets the limits, so a stalled group cannot stop retention.</summary>
     /// <param name="group">The group's id.</param>
     /// <param name="offset">Its committed offset.</param>
-    /// <param name="end">The end of the log.</param>
     /// <param name="nowMs">The current time.</param>
-    internal void Set(string group, Offset offset, Offset end, long nowMs) =>
+    internal void Set(string group, Offset offset, long nowMs) =>
         _holds[group] = _holds.TryGetValue(group, out var hold)
             ? hold with
             {
                 Offset = offset,
             }
-            : new(offset, end.Value - offset.Value, nowMs + (long)Duration.TotalMilliseconds);
+            : new(offset, nowMs + (long)Duration.TotalMilliseconds);
 
     /// <summary>Returns the offset up to which retention may delete, and forgets the holds that have ended.</summary>
-    internal Offset Limit(Offset expiredEnd, long nowMs)
+    internal Offset Limit(Offset expiredEnd, Offset logEnd, long nowMs)
     {
         var limit = expiredEnd;
         foreach (var (group, hold) in _holds)
         {
+            hold.Backlog ??= logEnd.Value - hold.Offset.Value;
             if (nowMs >= hold.UntilMs)
                 _holds.Remove(group);
             else if (expiredEnd.Value - hold.Offset.Value <= hold.Backlog)
@@ -41,6 +41,12 @@ public sealed class ReplayHolds
         return limit;
     }
 
-    /// <param name="Backlog">The group's first lag. No more expired records are kept for it.</param>
-    private readonly record struct Hold(Offset Offset, long Backlog, long UntilMs);
+    private sealed record Hold(Offset Offset, long UntilMs)
+    {
+        /// <summary>
+        /// The group's lag at the leader's first check; a follower's log may be incomplete. No more expired records are
+        /// kept for it.
+        /// </summary>
+        internal long? Backlog { get; set; }
+    }
 }
