@@ -91,6 +91,9 @@ public class MirrorPromotionTests
         await (await producer.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "undecided", ct: Ct);
         await pair.WriteAsync("orders", records: 1);
         await pair.MirrorAsync();
+        await pair.AtTarget.UntilAsync("mirror status --partitions -o json", static status =>
+            status.Items[0].GetProperty("partitions")[0].GetProperty("completeAt").ToString() != ""
+        );
         await pair.AtTarget.DoAsync("topic create taken");
         await pair.CreateAsync("taken", records: 1);
         await pair.AwaitProblemAsync("nameClash");
