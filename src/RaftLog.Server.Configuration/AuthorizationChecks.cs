@@ -19,7 +19,7 @@ internal static class AuthorizationChecks
 
     /// <summary>
     /// Returns the administrator's name if only its password makes it a super user. Most realms have an <c>admin</c>,
-    /// who must not inherit that.
+    /// which must not become a super user.
     /// </summary>
     internal static string? PasswordOnlyUserOf(SecurityOptions security) =>
         security is { Authorizer: AuthorizerKind.Acl, Administrator.Name: { } name }

@@ -13,7 +13,7 @@ public sealed class ReplayHolds
 
     private readonly Dictionary<string, Hold> _holds = [];
 
-    /// <summary>Only a group's first call sets the limits, so a stalled group cannot stop retention.</summary>
+    /// <summary>Later calls do not extend a group's hold, so a stalled group cannot stop retention.</summary>
     /// <param name="group">The group's id.</param>
     /// <param name="offset">Its committed offset.</param>
     /// <param name="nowMs">The current time.</param>

@@ -64,7 +64,7 @@ internal sealed class SourceMetadata(MetadataResponse response)
 
     internal bool Has(TopicPartition name) => name.Partition < PartitionCountOf(name.Topic);
 
-    /// <summary>Returns a topic's partitions whose ISR is below the minimum, which their replicas cap.</summary>
+    /// <summary>Returns the partitions below the minimum ISR, which is at most the replication factor.</summary>
     internal IEnumerable<TopicPartition> ListBelow(string topic, int inSyncMin) =>
         from each in _topics.GetValueOrDefault(topic)?.Partitions ?? []
         where each.IsrNodes.Count < Math.Min(inSyncMin, each.ReplicaNodes.Count)

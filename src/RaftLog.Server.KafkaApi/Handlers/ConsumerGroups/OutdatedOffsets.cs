@@ -25,7 +25,7 @@ internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, ReplayFollowe
         HashSet<TopicPartition>? outdated = null;
         foreach (var topic in request.Topics ?? [])
         {
-            // Its trims were held back, so an offset that an operator has set may be among expired records too.
+            // A mirror delays trims, so an operator's seek after a promotion can also name an expired record.
             var isJustPromoted = image.TopicsByName.GetValueOrDefault(topic.Name)?.Mirror?.PromotedAtMs > 0;
             foreach (var index in topic.PartitionIndexes)
             {
