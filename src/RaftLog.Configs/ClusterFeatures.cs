@@ -77,7 +77,7 @@ public static class ClusterFeatures
     /// The newest RaftLog format level this release can run. It gates which entry kinds, records and frames are
     /// written.
     /// </summary>
-    public const int FormatLevelMax = 11;
+    public const int FormatLevelMax = 12;
 
     /// <summary>
     /// The first format level that supports unclean recovery of a partition from one surviving replica (ADR 0013).
@@ -167,6 +167,9 @@ public static class ClusterFeatures
 
     /// <summary>The first format level at which a new cluster gives its topics three replicas by default.</summary>
     public const int ReplicatedDefaultLevel = 11;
+
+    /// <summary>The first format level whose metadata has the time of a topic's latest recovery (ADR 0044).</summary>
+    public const int RecoveryTimeLevel = 12;
 
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =

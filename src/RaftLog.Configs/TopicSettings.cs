@@ -59,6 +59,9 @@ public enum TopicDurability
 /// <summary>A topic's effective configs, parsed. Immutable.</summary>
 public sealed class TopicSettings
 {
+    /// <summary>The longest time for which retention pauses after a recovery: one day (ADR 0044).</summary>
+    public const long RetentionPauseMsMax = 86_400_000;
+
     private readonly object[] _values;
 
     private TopicSettings(object[] values) => _values = values;

@@ -127,6 +127,13 @@ internal static partial class Log
     );
 
     [LoggerMessage(
+        2036,
+        LogLevel.Information,
+        "Retention of {Partition} is paused after a recovery, so that rewound groups can read the expired records below offset {Offset}. It resumes within a day. To delete them now, use raftlog topic trim"
+    )]
+    internal static partial void RetentionPaused(ILogger logger, TopicPartition partition, Offset offset);
+
+    [LoggerMessage(
         2015,
         LogLevel.Warning,
         "Time-based retention of {Partition} is blocked at offset {Offset}: a record in that segment has the timestamp {TimestampMs} ms, which is in the future"

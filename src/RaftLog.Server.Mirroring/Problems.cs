@@ -365,7 +365,7 @@ internal static class Problems
     internal static MirrorProblem RetentionDisabled(string earlier) =>
         Warning(
             "retentionDisabled",
-            $"The topic may be the last copy of records that its retention would delete at once, so the promotion disables that. It had {earlier}.",
+            $"The topic may be the last copy of records that its retention would delete within a day, so the promotion disables that. It had {earlier}.",
             "Once the old records are processed or saved, set the retention again with 'raftlog topic config set'."
         );
 

@@ -338,25 +338,11 @@ public sealed class GroupMachine
     }
 
     /// <summary>
-    /// True if a mirror, a branch or an election has chosen the offset, and no consumer has advanced it since.
+    /// True if a mirror, a branch or an election has chosen the offset, and no consumer has advanced it since. Also
+    /// true for an offset that was committed within a day of the topic's recovery.
     /// </summary>
     public bool HasRecoveredOffset(string groupId, TopicPartition partition) =>
         _offsets.IsRecovered(groupId, partition.Topic, partition.Partition);
-
-    /// <summary>False for a group that is empty or unknown.</summary>
-    public bool HasMembers(string groupId) => _context.Branches.HasMembers(groupId);
-
-    /// <summary>Responds with a dictionary of the offsets at which a group would continue in some partitions.</summary>
-    public GroupDecision DecideListPositions(
-        IRequestHandle handle,
-        string groupId,
-        IEnumerable<TopicPartition> partitions
-    )
-    {
-        var decision = _context.Decision.Begin();
-        decision.Respond(handle, _offsets.ListPositions(groupId, partitions));
-        return decision;
-    }
 
     /// <summary>Lists the copied offsets. The response has each group's partitions.</summary>
     public GroupDecision DecideListMirroredOffsets(IRequestHandle handle)

@@ -151,7 +151,7 @@ internal sealed class OffsetBranches(GroupContext context)
         }
     }
 
-    internal bool HasMembers(string groupId) => context.TryFind(groupId, out var group) && group.MembersCount > 0;
+    private bool HasMembers(string groupId) => context.TryFind(groupId, out var group) && group.MembersCount > 0;
 
     /// <summary>True if a new commit belongs to this offset's branch. An admin tool's first commit does not.</summary>
     private bool IsBinding(CommittedOffset stored, string groupId, TopicImage topic, int partition) =>

@@ -2,7 +2,6 @@ using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups.Classic;
 using RaftLog.Coordination.ConsumerGroups.Offsets;
 using RaftLog.Coordination.ConsumerGroups.Records;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -126,25 +125,20 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         context.Decision.Respond(caller.Handle, response);
     }
 
-    /// <summary>An offset whose move is not stored yet counts too.</summary>
+    /// <summary>An offset whose move is not stored yet counts too, and so does a commit during the pause.</summary>
     internal bool IsRecovered(string groupId, string topic, int partition) =>
         context.Offsets.Find(groupId, topic, partition) is { } stored
         && (
             stored.IsMirrored
             || stored.IsFenced
+            || (
+                context.Topics.TryGet(topic, out var image)
+                && stored.CommittedAtMs < image.RecoveredAtMs + TopicSettings.RetentionPauseMsMax
+            )
             || context.Branches.WasKept(topic, partition, stored)
             || context.Offsets.PrecedesElection(new(groupId, topic, partition))
             || Usable(topic, partition, stored)?.Branch != stored.Branch
         );
-
-    internal Dictionary<TopicPartition, long> ListPositions(string groupId, IEnumerable<TopicPartition> partitions) =>
-        (
-            from name in partitions
-            let stored = context.Offsets.Find(groupId, name.Topic, name.Partition)
-            let position = stored is null ? null : Usable(name.Topic, name.Partition, stored)?.Position
-            where position >= 0
-            select (name, position.Value)
-        ).ToDictionary();
 
     internal void DecideDelete(in GroupCaller caller, OffsetDeleteRequest request)
     {

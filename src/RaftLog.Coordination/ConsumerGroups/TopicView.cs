@@ -5,8 +5,8 @@ using RaftLog.Coordination.Metadata;
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>
-/// The metadata that affects groups: topic names, ids, partition counts, branches, origins and ACLs. Immutable.
-/// <c>Next</c> returns the same instance if none of these changed, so groups can detect changes by reference.
+/// The metadata that affects groups: topic names, ids, partition counts, recoveries, origins and ACLs.
+/// Immutable. <c>Next</c> returns the same instance if none of these changed, so groups detect changes by reference.
 /// </summary>
 public sealed class TopicView
 {
@@ -84,6 +84,7 @@ public sealed class TopicView
                 || topic.Name != other.Name
                 || topic.Mirror != other.Mirror
                 || topic.Branches != other.Branches
+                || topic.RecoveredAtMs != other.RecoveredAtMs
             )
                 return false;
         }

@@ -103,6 +103,7 @@ public static class FormatLevels
             MetadataRecordType.RestartLease => RestartLeaseLevel,
             MetadataRecordType.ReplacedDirectory => ReplacedDirectoriesLevel,
             MetadataRecordType.SchemaId => RecentSchemaIdsLevel,
+            MetadataRecordType.TopicRecovery => RecoveryTimeLevel,
             _ => throw new ArgumentOutOfRangeException(nameof(type), type, "The record type has no format level."),
         };
 

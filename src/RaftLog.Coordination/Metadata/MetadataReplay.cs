@@ -49,6 +49,7 @@ internal static class MetadataReplay
             SetTopicMirrorRecord r => SetTopicMirror(image, r),
             BranchesRecord r => PartitionReplay.Apply(image, r),
             RecoveryRecord r => image with { RecoveryId = r.Id },
+            TopicRecoveryRecord r => SetRecoveryTime(image, r),
             SchemaIdRecord r => image with
             {
                 RecentSchemaIds = [.. image.RecentSchemaIds.Append(r.Assigned).TakeLast(RecentSchemaId.CountMax)],
@@ -199,6 +200,12 @@ internal static class MetadataReplay
     {
         Invariant.Check(image.TopicsById.ContainsKey(record.TopicId));
         return Put(image, image.TopicsById[record.TopicId] with { Mirror = record.Mirror });
+    }
+
+    private static MetadataImage SetRecoveryTime(MetadataImage image, TopicRecoveryRecord record)
+    {
+        Invariant.Check(image.TopicsById.ContainsKey(record.TopicId));
+        return Put(image, image.TopicsById[record.TopicId] with { RecoveredAtMs = record.AtMs });
     }
 
     private static MetadataImage SetBrokerConfigs(MetadataImage image, SetBrokerConfigsRecord record)

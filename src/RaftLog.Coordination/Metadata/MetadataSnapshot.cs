@@ -62,6 +62,8 @@ internal static class MetadataSnapshot
                 records.Add(new SetTopicConfigsRecord(topic.Id, Changes(topic.Configs)));
             if (topic.Mirror is not null)
                 records.Add(new SetTopicMirrorRecord(topic.Id, topic.Mirror));
+            if (topic.RecoveredAtMs is { } recoveredAtMs)
+                records.Add(new TopicRecoveryRecord(topic.Id, recoveredAtMs));
             if (!topic.Branches.IsEmpty)
                 records.Add(
                     new BranchesRecord([.. topic.Branches.Select(each => (topic.GroupOf(each.Key), each.Value))])

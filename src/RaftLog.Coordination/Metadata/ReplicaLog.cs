@@ -63,6 +63,9 @@ public sealed record ReplicaSurvey(ImmutableArray<ReplicaLog> Logs, ImmutableSor
     /// <summary>The metadata at the start of the survey; null if unknown.</summary>
     public MetadataImage? ImageAtStart { get; init; }
 
+    /// <summary>The controller's wall clock at the end of the survey, in Unix ms.</summary>
+    public long NowMs { get; init; }
+
     /// <summary>The assessments of the logs that an earlier survey chose; null if none was made.</summary>
     public ImmutableDictionary<RaftGroupId, ElectionLoss>? Losses { get; init; }
 }

@@ -28,6 +28,9 @@ public sealed record TopicImage
     public ImmutableSortedDictionary<int, Branch> Branches { get; init; } =
         ImmutableSortedDictionary<int, Branch>.Empty;
 
+    /// <summary>The time of the latest recovery that may have rewound the topic's groups, in Unix ms.</summary>
+    public long? RecoveredAtMs { get; init; }
+
     /// <summary>True while the topic is a read-only copy of another cluster's topic.</summary>
     public bool IsMirrored => Mirror is { PromotedAtMs: 0 };
 

@@ -434,12 +434,6 @@ public sealed class Partition : IReplicaListener
         }
     }
 
-    /// <summary>Keeps retention from deleting the records that a group repeats after a recovery.</summary>
-    /// <param name="group">The group's id.</param>
-    /// <param name="offset">Its committed offset.</param>
-    public void HoldForReplay(string group, Offset offset) =>
-        _pump.Post(() => _retention.Replays.Set(group, offset, _log.NowMs));
-
     /// <summary>On the leader, proposes a trim of the whole segments that exceed the retention limits.</summary>
     /// <returns>Completes when the trim is committed or has failed.</returns>
     internal Task EnforceRetentionAsync()

@@ -27,8 +27,7 @@ internal sealed class PartitionRetention(
 {
     private readonly PartitionLog _log = log.Store;
     private LogIndex _warnedOfFuture;
-
-    internal ReplayHolds Replays { get; } = new();
+    private long? _loggedRecoveryMs;
 
     private bool IsOutOfSpace => log.Health == ReplicaHealth.DiskFull || log.LacksSpaceToCommit;
 
@@ -40,9 +39,7 @@ internal sealed class PartitionRetention(
         // A mirror's log start offset follows its source's.
         if (!settings.DeletesOldSegments || state.Mirror.IsReadOnly(settings.IsMirrored, _log.EndOffset))
             return null;
-        var newStart = shares.LimitRetention(ExpiredEnd(settings, nowMs), settings);
-        if (!IsOutOfSpace)
-            newStart = Replays.Limit(newStart, _log.EndOffset, nowMs);
+        var newStart = shares.LimitRetention(LimitAfterRecovery(ExpiredEnd(settings, nowMs), nowMs), settings);
         if (newStart <= Offset.Max(partition.Status.LogStartOffset, state.PendingLogStartOffset))
             return null;
         var reason =
@@ -50,6 +47,22 @@ internal sealed class PartitionRetention(
                 ? $"they are older than retention.ms={settings.RetentionMs}"
                 : $"the partition exceeds retention.bytes={settings.RetentionBytes}";
         return trims.Begin(newStart, reason);
+    }
+
+    /// <summary>Applies the pause after a recovery, unless a replica's disk is low on space.</summary>
+    private Offset LimitAfterRecovery(Offset expiredEnd, long nowMs)
+    {
+        var settings = partition.Settings;
+        if (settings.RecoveredAtMs is null || IsOutOfSpace || log.WorstSpaceLevel != SpaceLevel.Sufficient)
+            return expiredEnd;
+        var end = ExpiredEnd(settings.WithRetentionPause(nowMs), nowMs);
+        if (end < expiredEnd && _loggedRecoveryMs != settings.RecoveredAtMs)
+        {
+            _loggedRecoveryMs = settings.RecoveredAtMs;
+            Log.RetentionPaused(logger, partition.Name, expiredEnd);
+        }
+
+        return end;
     }
 
     private Offset ExpiredEnd(PartitionSettings settings, long nowMs)

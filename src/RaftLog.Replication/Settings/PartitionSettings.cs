@@ -90,8 +90,26 @@ public sealed record PartitionSettings
     /// <summary>True while the topic is copied from another cluster (ADR 0041).</summary>
     public bool IsMirrored { get; init; }
 
+    /// <summary>The time of the topic's latest restore, unclean election or promotion, in Unix ms.</summary>
+    public long? RecoveredAtMs { get; init; }
+
     /// <summary>True if uploaded segments may leave the disk.</summary>
     internal bool MayEvict => this is { Compaction: null, IsInternal: false, Tiering.Uploads: true };
+
+    /// <summary>
+    /// Returns the limits that apply at a time. A recovery can rewind groups into expired records, and a deletion under
+    /// a consumer would send it to <c>auto.offset.reset</c> (ADR 0044). So each limit at most doubles, for a day.
+    /// </summary>
+    internal PartitionSettings WithRetentionPause(long nowMs) =>
+        // A recovery far in the future comes from a wrong clock.
+        RecoveredAtMs is { } at
+        && Math.Abs(nowMs - at) is < TopicSettings.RetentionPauseMsMax and var elapsedMs
+            ? this with
+            {
+                RetentionMs = elapsedMs < RetentionMs ? -1 : RetentionMs,
+                RetentionBytes = RetentionBytes is > 0 and < long.MaxValue / 2 ? 2 * RetentionBytes : RetentionBytes,
+            }
+            : this;
 
     internal LogOptions ToLogOptions() =>
         new()

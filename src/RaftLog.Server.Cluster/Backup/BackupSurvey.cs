@@ -102,7 +102,7 @@ internal sealed record BackupSurvey(
         );
     }
 
-    /// <summary>Returns the retention configs that would delete restored records of a partition at once.</summary>
+    /// <summary>Returns the retention configs that restored records of a partition exceed already.</summary>
     internal IEnumerable<string> FindExpiringConfigs(RestorePoint point, ConfigLookup configs, long nowMs)
     {
         var settings = Metadata.SettingsOf(point.Topic, configs);

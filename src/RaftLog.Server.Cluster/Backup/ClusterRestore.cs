@@ -133,6 +133,6 @@ internal sealed class ClusterRestore(
             survey.FindExpiringConfigs(each, cluster.Configs, backup.Metadata.NowMs).Any()
         );
         if (expiring.Select(static each => each.Topic.Name).Distinct().ToList() is [_, ..] topics)
-            yield return $"Retention deletes restored records of these topics at once: {string.Join(", ", topics)}. To keep them, use 'raftlog topic restore --from {survey.Id}' with --config.";
+            yield return $"Retention deletes restored records of these topics within a day: {string.Join(", ", topics)}. To keep them, use 'raftlog topic restore --from {survey.Id}' with --config.";
     }
 }

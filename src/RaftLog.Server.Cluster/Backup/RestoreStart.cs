@@ -105,6 +105,7 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
         )
         {
             Branches = positions.Branches,
+            NowMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
         };
         var planned = await DecideAsync(machine => decide(machine, order) with { Records = [] });
         var report = new RestoreReport(survey, survey.FindUnaccepted(acceptance), planned.KeptDefaults)

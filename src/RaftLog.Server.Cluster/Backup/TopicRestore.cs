@@ -240,7 +240,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                 .Except(order.Configs.Keys)
                 .Where(_ => !continues)
         )
-            yield return $"The topic's {name} would delete restored records at once. To keep them, add --config {name}=-1, and set it back later. To let them expire, pass its present value instead.";
+            yield return $"The topic's {name} would delete restored records within a day. To keep them, add --config {name}=-1, and set it back later. To let them expire, pass its present value instead.";
 
         if (
             point is { Downloads: false, Backup.Bytes: > 0 }

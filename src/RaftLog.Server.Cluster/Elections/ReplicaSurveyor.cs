@@ -89,6 +89,7 @@ internal sealed class ReplicaSurveyor(
         )
         {
             ImageAtStart = image,
+            NowMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
         };
     }
 

@@ -139,8 +139,7 @@ internal enum PeerCallKind : byte
     /// </summary>
     DescribeUnread = 44,
 
-    /// <summary>To a replica: retain the records that a group repeats. Earlier releases reject this call.</summary>
-    HoldForReplay = 45,
+    // 45 is retired, and must not be reused: brokers of format level 11 can send it, and accept its rejection.
 
     /// <summary>
     /// To a leader: list or discard a partition's corrupt ranges. Earlier releases reject this call, and the admin API

@@ -55,6 +55,7 @@ internal sealed class ConfigApplier(ReplicationHost host, ConfigLookup configs)
         {
             IsInternal = topic.IsInternal,
             IsMirrored = topic.IsMirrored,
+            RecoveredAtMs = topic.RecoveredAtMs,
         }.WithTiering(configs, image, topic);
         return image.FormatLevel < ClusterFeatures.CompactionLevel ? settings with { Compaction = null } : settings;
     }

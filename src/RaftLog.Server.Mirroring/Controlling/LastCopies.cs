@@ -5,7 +5,7 @@ using RaftLog.Coordination.Metadata.Records;
 namespace RaftLog.Server.Mirroring.Controlling;
 
 /// <summary>
-/// The topics of a forced promotion whose retention could delete the last copy at once. Either it would delete every
+/// The topics of a forced promotion whose retention could delete the last copy soon. Either it would delete every
 /// record, or the source has lost records, so that its config may be a rolled-back one.
 /// </summary>
 /// <param name="promoted">The topics of the promotion.</param>

@@ -213,7 +213,6 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var (cluster, time) = (member.Metadata, node.Time);
         var transfers = new LeadershipTransfers(cluster.SelfId, node.Partitions, node.PeerCalls, time);
         node.Calls.Register(PeerCallKind.TransferLeadership, transfers.HandleAsync);
-        new ReplayAnnouncer(cluster, node.Partitions, node.PeerCalls).Register(node.Calls);
         var internalProducer = ServeInternalProducer(node, cluster, shares);
         var audit = CreateAudit(node, cluster, internalProducer, metrics, loggers);
         var authorizer = new AuditingAuthorizer(AuthorizerOf(node, cluster, audit, metrics, loggers), audit);

@@ -36,26 +36,43 @@ public class RetentionTests
         Assert.Equal((5, 7), (partition.Status.LogStartOffset.Value, partition.Status.HighWatermark.Value));
     }
 
-    [Fact]
-    public void Retention_follows_a_replay_unless_that_falls_further_behind_than_its_first_backlog()
+    [Theory]
+    [InlineData(7 * 24, 23, 0)]
+    [InlineData(7 * 24, 25, 1)]
+    [InlineData(2, 1, 0)]
+    [InlineData(2, 3, 1)]
+    [InlineData(7 * 24, -25, 1)]
+    public void After_a_recovery_retention_pauses_for_its_own_time_and_at_most_a_day(
+        int retentionHours,
+        int hoursSinceRecovery,
+        long start
+    )
     {
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
-        var partition = broker.Open(AWeek);
+        var partition = broker.Open(
+            AWeek with
+            {
+                RetentionMs = (long)TimeSpan.FromHours(retentionHours).TotalMilliseconds,
+                RecoveredAtMs = Ago(broker, TimeSpan.FromHours(hoursSinceRecovery)),
+            }
+        );
         Produce(broker, partition, Ago(broker, Day * 30));
-        Produce(broker, partition, Ago(broker, Day * 25));
 
-        Assert.Equal(1, StartAfter(committed: 1));
-        Produce(broker, partition, Ago(broker, Day * 20));
-        Assert.Equal(2, StartAfter(committed: 2));
-        Produce(broker, partition, Ago(broker, Day * 15));
-        Assert.Equal(4, StartAfter(committed: 2));
+        Enforce(broker);
 
-        long StartAfter(long committed)
-        {
-            partition.HoldForReplay("billing", new(committed));
-            Enforce(broker);
-            return partition.Status.LogStartOffset.Value;
-        }
+        Assert.Equal(start, partition.Status.LogStartOffset.Value);
+    }
+
+    [Theory]
+    [InlineData(1000, 2000)]
+    [InlineData(-1, -1)]
+    [InlineData(long.MaxValue, long.MaxValue)]
+    public void After_a_recovery_the_size_limit_doubles_for_a_day(long limit, long doubled)
+    {
+        var settings = AWeek with { RetentionBytes = limit, RecoveredAtMs = 0 };
+
+        Assert.Equal(doubled, settings.WithRetentionPause(nowMs: 1).RetentionBytes);
+        Assert.Equal(limit, settings.WithRetentionPause((long)Day.TotalMilliseconds).RetentionBytes);
     }
 
     [Fact]

@@ -1,5 +1,4 @@
 using RaftLog.Admin.Models;
-using RaftLog.ClusterSimulator.Clients;
 using RaftLog.Configs;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -196,35 +195,23 @@ public sealed class RestoreLossTests : RecoveryScenario
             Assert.Equal(" ", response.Topics[0].Partitions[0].Metadata);
         });
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task Retention_waits_an_hour_for_a_running_group_that_a_restore_has_rewound(bool isRunning) =>
-        SimulateAsync(
-            async () =>
-            {
-                await RewindIntoExpiredRecordsAsync(isRunning);
-
-                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(10));
-                Assert.Equal(isRunning ? 1 : 0, (await ReadAsync()).Count());
-                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(60));
-                Assert.Empty(await ReadAsync());
-            },
-            durationMax: TimeSpan.FromHours(2)
-        );
-
     [Fact]
-    public Task Retention_follows_the_commits_of_a_rewound_group() =>
+    public Task Retention_pauses_after_a_restore_and_then_the_rewound_group_gets_the_log_start() =>
         SimulateAsync(
             async () =>
             {
-                await RewindIntoExpiredRecordsAsync(isRunning: true);
-                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(10));
+                await StartStandaloneAsync();
+                await Cluster.ProduceAsync(Output.Topic);
+                await Cluster.Operator.CommitAsync("g", Output, 0);
+                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(15));
+                var configs = new Dictionary<string, string> { [TopicConfigs.RetentionMs] = "600000" };
+                await RestoreAsync(await BackUpAsync(), new(Output.Topic, Replace: true, Configs: configs));
 
-                await Cluster.Operator.CommitAsync("g", Output, 1);
-
-                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(10));
+                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(9));
+                Assert.Single(await ReadAsync());
+                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(7));
                 Assert.Empty(await ReadAsync());
+                Assert.Equal(1, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
             },
             durationMax: TimeSpan.FromHours(1)
         );
@@ -358,23 +345,4 @@ public sealed class RestoreLossTests : RecoveryScenario
                 each.EndsWith("may lack records: billing.", StringComparison.Ordinal)
             );
         });
-
-    /// <summary>Restores a deleted topic with one expired record, at which the group <c>g</c> continues.</summary>
-    private async Task RewindIntoExpiredRecordsAsync(bool isRunning)
-    {
-        await StartStandaloneAsync();
-        await Cluster.ProduceAsync(Output.Topic);
-        var backup = await BackUpAsync();
-        var deleted = Cluster.Image(1).TopicsByName[Output.Topic].Id.ToKafkaString();
-        await Cluster.Operator.TryDeleteTopicAsync(Output.Topic);
-        await Cluster.Operator.CreateTopicAsync(Output.Topic, partitions: 1, replicas: 1);
-        await Cluster.Operator.CommitAsync("g", Output, await Cluster.ProduceAsync(Output.Topic) + 1);
-        var configs = new Dictionary<string, string> { [TopicConfigs.RetentionMs] = "1000" };
-        await RestoreAsync(backup, new(Output.Topic, TopicId: deleted, Replace: true, Configs: configs));
-        Assert.Single(await ReadAsync());
-
-        if (isRunning)
-            await new ClassicMember(Cluster.NewClient("member"), "g", Output.Topic).JoinAsync();
-        Assert.Equal(0, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
-    }
 }

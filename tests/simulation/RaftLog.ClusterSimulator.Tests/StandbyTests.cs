@@ -345,32 +345,6 @@ public sealed class StandbyTests
         });
 
     [Fact]
-    public Task Retention_waits_for_a_group_that_the_operator_has_set_after_a_promotion() =>
-        SimulateAsync(
-            async () =>
-            {
-                var (primary, standby) = await StartMirrorAsync();
-                primary.Kill(1);
-                await ApplyAsync(standby, "promote", Force);
-                await standby.Operator.CommitAsync("new", Orders, 0);
-                await new ClassicMember(standby.NewClient("member"), "new", Orders.Topic).JoinAsync();
-                await standby.Operator.FetchOffsetAsync("new", Orders);
-
-                await standby.Operator.SetConfigAsync(
-                    ConfigResourceType.Topic,
-                    Orders.Topic,
-                    TopicConfigs.RetentionMs,
-                    "1000"
-                );
-                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(6));
-
-                var reader = new PartitionReader(standby.NewClient("reader"), Orders, PartitionReader.Earliest);
-                Assert.Single(await reader.ReadAsync(WaitTimeout) ?? []);
-            },
-            durationMax: TimeSpan.FromMinutes(10)
-        );
-
-    [Fact]
     public Task A_forced_promotion_gives_a_group_an_offset_in_a_partition_in_which_it_had_never_committed() =>
         SimulateAsync(async () =>
         {

@@ -31,7 +31,26 @@ public static class ClusterDecisions
             NodeId.None,
             Math.Max(image.NextProducerId + ProducerIdStep, nowMs * 1000)
         );
-        return image.FormatLevel < ClusterFeatures.BranchLevel ? [skip] : [skip, new RecoveryRecord(id)];
+        return image.FormatLevel < ClusterFeatures.BranchLevel
+            ? [skip]
+            : [skip, new RecoveryRecord(id), .. RecordRecoveryTime(image, image.TopicsByName.Values, nowMs)];
+    }
+
+    /// <summary>
+    /// Notes the time at which topics are restored, elected or promoted, which pauses their retention (ADR 0044). A
+    /// recovery of the offsets topic rewinds groups in every topic.
+    /// </summary>
+    internal static IEnumerable<MetadataRecord> RecordRecoveryTime(
+        MetadataImage image,
+        IEnumerable<TopicImage> recovered,
+        long nowMs
+    )
+    {
+        var topics = recovered.DistinctBy(static topic => topic.Id).ToList();
+        var hasOffsets = topics.Exists(static topic => topic.Name == TopicNames.ConsumerOffsets);
+        return from topic in hasOffsets ? image.TopicsByName.Values : topics
+            where !topic.IsInternal && image.FormatLevel >= ClusterFeatures.RecoveryTimeLevel
+            select new TopicRecoveryRecord(topic.Id, nowMs);
     }
 
     /// <summary>Returns the bootstrap records of a new cluster; none if it is already bootstrapped.</summary>

@@ -95,6 +95,7 @@ public static class MirrorDecisions
                         PromotedAtMs = nowMs,
                     }
                 )),
+                .. ClusterDecisions.RecordRecoveryTime(image, topics, nowMs),
             ],
             MetadataResult.Done
         );

@@ -20,6 +20,9 @@ public sealed record RestoreOrder(
 {
     /// <summary>The branch with which each restored partition starts.</summary>
     public ImmutableArray<(RaftGroupId Group, Branch Branch)> Branches { get; init; } = [];
+
+    /// <summary>The controller's wall clock, in Unix ms.</summary>
+    public long NowMs { get; init; }
 }
 
 /// <summary>What an empty cluster has before a restore, and keeps.</summary>
@@ -195,6 +198,8 @@ public static class RestoreDecisions
 
         if (image.FormatLevel >= ClusterFeatures.BranchLevel && !order.Branches.IsEmpty)
             records.Add(new BranchesRecord(order.Branches));
+        var restored = order.Topics.Select(topic => image.TopicsById[topic.Id]);
+        records.AddRange(ClusterDecisions.RecordRecoveryTime(image, restored, order.NowMs));
         return new([.. records], new RestoreResult(MetadataResult.Done, kept));
     }
 

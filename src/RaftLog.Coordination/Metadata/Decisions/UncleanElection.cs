@@ -205,6 +205,8 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey,
         );
         if (image.FormatLevel >= ClusterFeatures.BranchLevel)
             records.Add(new BranchesRecord([.. _chosen.Select(static row => (row.Key, row.Value.Branch))]));
+        var topics = _chosen.Keys.Select(group => image.TopicsById[group.TopicId]);
+        records.AddRange(ClusterDecisions.RecordRecoveryTime(image, topics, survey.NowMs));
 
         // The other replicas rejoin as new replicas, through an ordinary reassignment.
         var targets = ImmutableArray.CreateBuilder<PartitionTarget>();

@@ -23,3 +23,10 @@ public sealed record SchemaIdRecord(RecentSchemaId Assigned) : MetadataRecord
     /// <inheritdoc/>
     public override MetadataRecordType Type => MetadataRecordType.SchemaId;
 }
+
+/// <summary>Sets <see cref="TopicImage.RecoveredAtMs"/>. Needs format level 12.</summary>
+public sealed record TopicRecoveryRecord(Guid TopicId, long AtMs) : MetadataRecord
+{
+    /// <inheritdoc/>
+    public override MetadataRecordType Type => MetadataRecordType.TopicRecovery;
+}

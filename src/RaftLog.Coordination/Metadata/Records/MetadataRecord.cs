@@ -112,6 +112,9 @@ public enum MetadataRecordType
 
     /// <summary><see cref="SchemaIdRecord"/></summary>
     SchemaId = 88,
+
+    /// <summary><see cref="TopicRecoveryRecord"/></summary>
+    TopicRecovery = 96,
 }
 
 /// <summary>One durable change of the cluster's metadata. Immutable.</summary>

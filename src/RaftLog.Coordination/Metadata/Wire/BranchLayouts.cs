@@ -99,3 +99,13 @@ internal sealed partial class SchemaIdLayout
 
     internal SchemaIdRecord ToRecord() => new(new RecentSchemaId(Id, Uuid, Layout, History));
 }
+
+[WireRecord("0", Flexible = "0+", RecordType = 96)]
+internal sealed partial class TopicRecoveryLayout
+{
+    public partial Guid TopicId { get; set; }
+
+    public partial long AtMs { get; set; }
+
+    internal TopicRecoveryRecord ToRecord() => new(TopicId, AtMs);
+}

@@ -80,16 +80,7 @@ internal static class GroupApis
             Concurrent(
                 ApiKey.OffsetFetch,
                 new OffsetFetchForwarder(
-                    new OffsetFetchHandler(
-                        authorizer,
-                        cluster,
-                        groups,
-                        new(
-                            services.LeaderOffsets,
-                            new(groups, new(cluster, services.Partitions, services.Peers), services.Time),
-                            services.Time
-                        )
-                    ),
+                    new OffsetFetchHandler(authorizer, cluster, groups, new(services.LeaderOffsets, services.Time)),
                     cluster,
                     services.Leadership,
                     groups,

@@ -179,7 +179,7 @@ internal sealed class OffsetFetchHandler(
             group.GroupId,
             (machine, caller) =>
             {
-                candidates[index] = outdated.Find(machine, image, accepted);
+                candidates[index] = OutdatedOffsets.Find(machine, accepted);
                 return machine.DecideOffsetFetch(caller, accepted, requireStable);
             },
             error => Failed(group, error),

@@ -121,6 +121,7 @@ public class MetadataRecordCodecTests
         new RestartLeaseRecord(new NodeId(2)),
         new ReplacedDirectoryRecord(new NodeId(2), Guid.AllBitsSet),
         new SchemaIdRecord(new RecentSchemaId(7, Guid.AllBitsSet, Topic, "history")),
+        new TopicRecoveryRecord(Topic, AtMs: 5),
     ];
 
     private static ReportedState State(int leader, int epoch) =>

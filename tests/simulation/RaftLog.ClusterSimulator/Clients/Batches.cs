@@ -28,8 +28,9 @@ internal static class Batches
     )
     {
         var batch = new RecordBatchBuilder(producer);
+        var timestamp = (client.Time.GetUtcNow() - client.RecordAge).ToUnixTimeMilliseconds();
         foreach (var value in values)
-            batch.Append(client.Time.GetUtcNow().ToUnixTimeMilliseconds(), default, Encoding.UTF8.GetBytes(value));
+            batch.Append(timestamp, default, Encoding.UTF8.GetBytes(value));
         return Produce(client, partition, batch);
     }
 

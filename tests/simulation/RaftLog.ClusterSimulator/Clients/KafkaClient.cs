@@ -28,6 +28,9 @@ internal sealed class KafkaClient(SimulatedCluster cluster, string name)
 
     internal TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(8);
 
+    /// <summary>The age of the timestamps of the records that this client writes.</summary>
+    internal TimeSpan RecordAge { get; init; }
+
     /// <summary>The number of requests that got no response, and may therefore still be on their way.</summary>
     internal int UnansweredRequests { get; private set; }
 

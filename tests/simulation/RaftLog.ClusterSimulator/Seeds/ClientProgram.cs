@@ -33,7 +33,7 @@ internal sealed class ClientProgram(
         if (IsStopped)
             return;
         Client.Kill();
-        var client = Client = new KafkaClient(cluster(), $"{name}.{_hosts.Count + 1}");
+        var client = Client = new KafkaClient(cluster(), $"{name}.{_hosts.Count + 1}") { RecordAge = Swarm.RecordAge };
         _hosts.Add((client.Cluster.Network, client.Host));
         client.World.Start(() => Run = run(client));
     }

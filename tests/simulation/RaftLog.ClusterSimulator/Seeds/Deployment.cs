@@ -29,6 +29,9 @@ internal sealed class Deployment
 
     internal Site? Standby { get; set; }
 
+    /// <summary>False if the latest incident has rewound no group in its input.</summary>
+    internal bool IsInputRecovered { get; set; }
+
     /// <summary>Loses the cluster, stops the clients, and points them at its successor.</summary>
     internal void ReplaceSite(Site successor)
     {

@@ -32,8 +32,9 @@ internal sealed class Incidents(Deployment deployment, Operator routine, BackupP
         if (incident == Incident.LostMajority)
             await Site.Health.AwaitAsync();
         _world.Count($"incident {incident}");
+        deployment.IsInputRecovered = true;
         await recover();
-        await Task.WhenAll(deployment.Workload.ResumeAsync(), faults);
+        await Task.WhenAll(deployment.Workload.ResumeAsync(), routine.ExpireInputAsync(), faults);
         await Site.Health.AwaitAsync();
         deployment.Ledger.Losses.EndRecovery();
         await routine.PrepareAsync(Site);

@@ -75,6 +75,7 @@ internal sealed class LostMajority(Deployment deployment)
         ReadLogs();
         var elected = _ledger.Losses.EndRecovery().ConvertAll(static loss => loss.Partition.Topic);
         _isHealthy.SetResult();
+        deployment.IsInputRecovered = elected.Intersect([Topics.Events, TopicNames.ConsumerOffsets]).Any();
         if (elected.Intersect([Topics.Results, Topics.DeadLetters, TopicNames.TransactionState]).Any())
             LoseOutputs();
         await _workload.ResumeAsync();

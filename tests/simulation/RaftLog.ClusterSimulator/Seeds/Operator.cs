@@ -97,6 +97,25 @@ internal sealed class Operator(Deployment deployment, BackupProcedures backups)
         );
     }
 
+    /// <summary>
+    /// Stands for an outage in which all of the input has expired. No claim allows retention to delete it, because the
+    /// pause after the recovery is longer than the seed.
+    /// </summary>
+    internal async Task ExpireInputAsync()
+    {
+        if (!_swarm.ExpiresInput || !deployment.IsInputRecovered)
+            return;
+        _world.Count("input expired");
+        var retentionMs = $"{(Swarm.RecordAge / 2).TotalMilliseconds}";
+        var set = await Admin.SetConfigAsync(
+            ConfigResourceType.Topic,
+            Topics.Events,
+            TopicConfigs.RetentionMs,
+            retentionMs
+        );
+        _ledger.Expect(Admin.Client, set);
+    }
+
     internal async Task RunAsync(TimeSpan until, bool mayChangeLayout)
     {
         while (_world.Now < until)

@@ -17,6 +17,9 @@ namespace RaftLog.ClusterSimulator.Seeds;
 /// </param>
 internal sealed record Swarm(DeterministicRandom Random, Incident[] Focus)
 {
+    /// <summary>The age of every record when it is written. It is longer than a seed.</summary>
+    internal static readonly TimeSpan RecordAge = TimeSpan.FromHours(2);
+
     /// <summary>Five brokers keep their controller when two are lost. One broker is cheap to simulate.</summary>
     internal int Brokers { get; } =
         Focus is [] ? Pick(Random, 1, 2, 3, 3, 3, 3, 4, 5, 5)
@@ -74,6 +77,12 @@ internal sealed record Swarm(DeterministicRandom Random, Incident[] Focus)
 
     private int UploadIntervalSeconds { get; } = Pick(Random, 2, 5, 20);
 
+    /// <summary>True if the input expires in a recovery. A disk that is low on space would end the pause.</summary>
+    internal bool ExpiresInput
+    {
+        get => field && !Faults.Contains(Fault.FullDisk);
+    } = Random.Chance(0.6);
+
     public override string ToString() =>
         $"{Brokers} brokers; {string.Join(", ", Incidents)}; {string.Join(", ", Faults)}; {string.Join(", ", Procedures)}; {string.Join(", ", Applications)}; {Habits}";
 
@@ -92,6 +101,8 @@ internal sealed record Swarm(DeterministicRandom Random, Incident[] Focus)
         options.SchemaRegistry.Port = Applications.Contains(Application.Schemas) ? 8081 : null;
         options.Storage.WalSize = HasWal ? 256 << 10 : 0;
         options.TopicDefaults["min.insync.replicas"] = $"{Math.Min(MinInSyncReplicas, Replicas)}";
+        if (ExpiresInput)
+            options.TopicDefaults[BrokerConfigs.LogRetentionCheckIntervalMs] = "2000";
         options.Cluster.PreferredLeaderDelay = TimeSpan.FromSeconds(PreferredLeaderDelaySeconds);
         options.Groups[BrokerConfigs.OffsetsTopicNumPartitions] = $"{CoordinatorPartitions}";
         options.Transactions[BrokerConfigs.TransactionStateLogNumPartitions] = $"{CoordinatorPartitions}";
