@@ -446,6 +446,13 @@ internal static class Problems
             "Raise it here, or check that no application depends on it."
         );
 
+    internal static MirrorProblem OtherDefaults { get; } =
+        Warning(
+            "otherDefaults",
+            "The source has other defaults for topics. The copies keep them, but a topic that is created after the promotion gets this cluster's, and can lose records sooner.",
+            "Set them under topicDefaults in every broker.yaml."
+        );
+
     internal static MirrorProblem PrincipalRules { get; } =
         Warning(
             "principalRules",

@@ -22,6 +22,15 @@ internal sealed class BrokerComparison(SourceCluster source, MirrorServices serv
         TimestampAfterMaxMs,
     ];
 
+    private static readonly string[] TopicDefaults =
+    [
+        TopicConfigs.RetentionMs,
+        TopicConfigs.RetentionBytes,
+        TopicConfigs.CleanupPolicy,
+        BrokerConfigs.NumPartitions,
+        BrokerConfigs.AutoCreateTopicsEnable,
+    ];
+
     private static readonly string[] PrincipalRules =
     [
         "sasl.kerberos.principal.to.local.rules",
@@ -50,6 +59,25 @@ internal sealed class BrokerComparison(SourceCluster source, MirrorServices serv
         let name = Enum.IsDefined(key) ? $"{key}" : $"API {api.ApiKey}"
         select lowest is null ? name : $"{name} before v{lowest}";
 
+    /// <summary>
+    /// Names the source's defaults that differ here, where a later topic would lose records sooner or be created
+    /// differently. A mirrored topic takes them along, which hides the difference.
+    /// </summary>
+    internal static IEnumerable<string> FindOtherDefaults(Func<string, string?> source, Func<string, string?> own)
+    {
+        foreach (var name in TopicDefaults)
+        {
+            var (theirs, ours) = (DefaultOf(name, source), DefaultOf(name, own));
+            var isHarmless = name.StartsWith("retention.", StringComparison.Ordinal)
+                ? LimitOf(ours) >= LimitOf(theirs)
+                : ours == theirs;
+            if (theirs is not null && !isHarmless)
+                yield return $"{name}={theirs}";
+        }
+
+        static long LimitOf(string? text) => NumberOf(text) is >= 0 and var limit ? limit : long.MaxValue;
+    }
+
     /// <exception cref="SourceException">The source cannot be read.</exception>
     internal async Task<List<MirrorProblem>> RunAsync(SourceMetadata metadata, CancellationToken ct)
     {
@@ -61,13 +89,15 @@ internal sealed class BrokerComparison(SourceCluster source, MirrorServices serv
             var configs = await source.ReadBrokerConfigsAsync(metadata.AnyBroker, ct);
             if (FindPrincipalRules(configs).ToList() is [_, ..] rules)
                 problems.Add(Problems.PrincipalRules.For(rules));
+            if (FindOtherDefaults(configs.GetValueOrDefault, OwnValueOf).ToList() is [_, ..] defaults)
+                problems.Add(Problems.OtherDefaults.For(defaults));
 
             // Kafka before 3.6 has one limit for past and future timestamps.
             configs.TryAdd(TimestampAfterMaxMs, configs.GetValueOrDefault("log.message.timestamp.difference.max.ms"));
             problems.AddRange(
                 from name in Limits
                 let theirs = NumberOf(configs.GetValueOrDefault(name))
-                let ours = NumberOf(services.Cluster.Configs.BrokerValue(services.Cluster.Image, name))
+                let ours = NumberOf(OwnValueOf(name))
                 where ours < theirs
                 select Problems.LowerLimit(name, theirs ?? 0, ours ?? 0)
             );
@@ -79,6 +109,15 @@ internal sealed class BrokerComparison(SourceCluster source, MirrorServices serv
 
         return problems;
     }
+
+    /// <summary>A topic config's default is the first of its broker configs that has a value.</summary>
+    private static string? DefaultOf(string name, Func<string, string?> brokerValueOf) =>
+        (
+            from synonym in TopicConfigs.Registry.Find(name)?.Synonyms ?? [new(name)]
+            let value = brokerValueOf(synonym.BrokerName)
+            where value is not null
+            select NumberOf(value) is > 0 and var number ? $"{number * synonym.Multiplier}" : value
+        ).FirstOrDefault();
 
     private static long? NumberOf(string? text) =>
         long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
@@ -96,4 +135,6 @@ internal sealed class BrokerComparison(SourceCluster source, MirrorServices serv
                 or ApiKey.AllocateProducerIds
                 or ApiKey.ControllerRegistration
                 or ApiKey.AssignReplicasToDirs;
+
+    private string? OwnValueOf(string name) => services.Cluster.Configs.BrokerValue(services.Cluster.Image, name);
 }

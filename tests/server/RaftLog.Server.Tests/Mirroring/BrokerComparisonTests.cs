@@ -34,6 +34,28 @@ public class BrokerComparisonTests
             ])
         );
 
+    [Theory]
+    [InlineData("log.retention.hours", "2160", "retention.ms=7776000000")]
+    [InlineData("log.retention.hours", "-1", "retention.ms=-1")]
+    [InlineData("log.retention.minutes", "10080", null)]
+    [InlineData("log.retention.ms", "1000", null)]
+    [InlineData("log.cleanup.policy", "compact", "cleanup.policy=compact")]
+    [InlineData("num.partitions", "12", "num.partitions=12")]
+    public void A_default_is_named_if_a_later_topic_would_fare_worse_here(string name, string value, string? expected)
+    {
+        var own = new Dictionary<string, string?>
+        {
+            ["log.retention.hours"] = "168",
+            ["log.cleanup.policy"] = "delete",
+            ["num.partitions"] = "1",
+        };
+        var source = new Dictionary<string, string?>(own) { [name] = value };
+
+        var found = BrokerComparison.FindOtherDefaults(source.GetValueOrDefault, own.GetValueOrDefault);
+
+        Assert.Equal(expected, found.SingleOrDefault());
+    }
+
     private static ApiVersionsResponse.ApiVersion Api(ApiKey key, short lowest, short highest) =>
         new()
         {
