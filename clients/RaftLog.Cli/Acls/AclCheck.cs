@@ -39,28 +39,41 @@ internal sealed class AclCheck : Verb
             .ListAclsAsync(ct: run.Token)
             .ToListAsync(run.Token);
         var acls = listed.Select(AclCommandOptions.ToStandard).ToImmutableSortedSet(StandardAcl.Order);
-        var decisions = (
-            from request in wanted.DistinctBy(static each => each with { Principal = "" })
-            let address = request.Host == StandardAcl.AnyHost ? IPAddress.None : IPAddress.Parse(request.Host)
-            let evaluator = new AclEvaluator(
-                acls,
-                user,
-                address,
-                request.Operation,
-                request.Resource,
-                [.. principals[true]]
-            )
-            select (Request: request, Acl: evaluator.Decide(request.Name))
-        ).ToList();
+        var requests = wanted.DistinctBy(static each => each with { Principal = "" }).ToList();
+        var decisions = requests.ConvertAll(request => (Request: request, Acl: Decide(request, request.Host)));
         run.Output.List("AclCheck", decisions.Select(static each => RowOf(each.Request, each.Acl)), "");
-        if (decisions.Count(static each => each.Acl?.Permission != AclPermission.Allow) is > 0 and var denied)
+        var otherHosts = (
+            from host in acls.Select(static each => each.Host).Distinct()
+            where
+                decisions.Exists(each =>
+                    each.Request.Host == StandardAcl.AnyHost && Allows(Decide(each.Request, host)) != Allows(each.Acl)
+                )
+            select host
+        ).ToList();
+        if (otherHosts.Count > 0)
+            run.Terminal.WriteLines(
+                $"Warning: the result differs for {Phrases.List(otherHosts)}. Check that with --host."
+            );
+        if (decisions.Count(static each => !Allows(each.Acl)) is > 0 and var denied)
             throw new CliException(
                 ExitCode.Failed,
                 $"The ACLs deny {DisplayFormat.Count(denied, "operation")}.",
                 "A deny ACL wins over every allow ACL, and an operation without an ACL is denied.",
                 "To add ACLs: raftlog acl add --help"
             );
+
+        StandardAcl? Decide(StandardAcl request, string host) =>
+            new AclEvaluator(
+                acls,
+                user,
+                IPAddress.TryParse(host, out var address) ? address : IPAddress.None,
+                request.Operation,
+                request.Resource,
+                [.. principals[true]]
+            ).Decide(request.Name);
     }
+
+    private static bool Allows(StandardAcl? acl) => acl?.Permission == AclPermission.Allow;
 
     private static Row RowOf(StandardAcl request, StandardAcl? acl) =>
         new()
@@ -69,7 +82,7 @@ internal sealed class AclCheck : Verb
             { "resource", AclCommandOptions.ToKebabCase(request.Resource) },
             { "name", request.Name },
             { "host", request.Host },
-            { "result", acl?.Permission == AclPermission.Allow ? "allowed" : "denied" },
+            { "result", Allows(acl) ? "allowed" : "denied" },
             { "aclPrincipal", acl?.Principal },
             { "aclName", acl?.Name },
             { "aclPattern", acl is null ? null : AclCommandOptions.ToKebabCase(acl.Pattern) },

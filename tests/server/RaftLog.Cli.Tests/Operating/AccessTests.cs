@@ -48,6 +48,18 @@ public class AccessTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Check_names_the_hosts_for_which_its_result_differs()
+    {
+        var scene = new CliScenario(live);
+        await scene.DoAsync("acl add --user alice --operation read --topic orders --host 10.0.0.7");
+        await scene.DoAsync("acl add --user alice --operation write --topic orders --host 10.0.0.8");
+
+        var denied = await scene.RunAsync("acl check --user alice --operation read --topic orders");
+
+        Assert.Contains("differs for 10.0.0.7.", denied.Expect(ExitCode.Failed).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_first_wildcard_ACL_of_an_open_cluster_warns()
     {
         await using var open = await LiveCluster.StartAsync(1, allowsEveryoneIfNoAcl: true);
