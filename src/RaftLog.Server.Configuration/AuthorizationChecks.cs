@@ -22,7 +22,7 @@ internal static class AuthorizationChecks
     /// which must not become a super user.
     /// </summary>
     internal static string? PasswordOnlyUserOf(SecurityOptions security) =>
-        security is { Authorizer: AuthorizerKind.Acl, Administrator.Name: { } name }
+        security is { Authorizer: not AuthorizerKind.None, Administrator.Name: { } name }
         && !security.SuperUsers.Select(PrincipalOf).Contains(PrincipalOf(name))
             ? name
             : null;

@@ -79,10 +79,8 @@ internal sealed class GssapiExchange(KerberosService service, Func<Func<SaslStep
             return Fail(
                 $"no rule of sasl.kerberos.principalRules maps {LoggedId.Of(client)} to a name without / and @"
             );
-        if (_user == service.ReservedUser)
-            return Fail(
-                $"{LoggedId.Of(client)} maps to the name of security.administrator, which bypasses all ACLs; rename the administrator, or add the name to security.superUsers"
-            );
+        if (service.ReservedUser?.Check(_user, $"{LoggedId.Of(client)}") is { } reserved)
+            return Fail(reserved);
         return proof.Length > 0 ? new SaslStep(proof) : Offer();
     }
 

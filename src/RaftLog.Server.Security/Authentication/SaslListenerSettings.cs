@@ -26,7 +26,7 @@ internal sealed record SaslListenerSettings(IReadOnlyList<string> Mechanisms, Ti
     internal static SaslListenerSettings? Of(
         ListenerOptions listener,
         int index,
-        string? passwordOnlyUser,
+        ReservedUser? passwordOnlyUser,
         TimeProvider time,
         ILogger logger
     ) =>

@@ -12,7 +12,7 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
     internal string? Realm { get; private init; }
 
     /// <summary>The user that no ticket may map to, or null.</summary>
-    internal string? ReservedUser { get; init; }
+    internal ReservedUser? ReservedUser { get; init; }
 
     /// <summary>True if the keytab now has a readable key of the service.</summary>
     /// <param name="host">The host of the key's principal; null for any.</param>

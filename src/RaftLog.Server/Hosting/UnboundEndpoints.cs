@@ -21,6 +21,7 @@ using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authentication;
+using RaftLog.Server.Security.Kerberos;
 using RaftLog.Server.Security.Tls;
 
 namespace RaftLog.Server.Hosting;
@@ -91,7 +92,9 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
         );
         _peerAddress?.EndPoint.Slots = limits.PeerConnections.CreateSlots("peers", metrics.Resources, logger);
         _peerAddress?.EndPoint.IsPolled = SocketTransport.AllowsInlineCompletions;
-        var reserved = AuthorizationChecks.PasswordOnlyUserOf(options.Security);
+        var reserved = AuthorizationChecks.PasswordOnlyUserOf(options.Security) is { } name
+            ? new ReservedUser(name, options.Security.Authorizer == AuthorizerKind.Acl, logger)
+            : null;
         _sasl = [.. options.Listeners.Select((each, i) => SaslListenerSettings.Of(each, i, reserved, time, logger))];
         foreach (var listener in options.Listeners)
             _tls.Add(ListenerTls.Open(listener, _tls.Count, metrics.Certificates.Expire, time, logger));

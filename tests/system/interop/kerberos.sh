@@ -53,7 +53,7 @@ listeners:
       kerberos:
         keytab: $work/$1.keytab
         principalRules: ['RULE:[1:\$1](Robot)/L', 'RULE:[2:\$1/\$2](billing.*)', DEFAULT]
-security: { authorizer: acl, superUsers: [anna], administrator: { name: admin, passwordFile: $work/password } }
+security: { authorizer: ${authorizer:-acl}, superUsers: [anna], administrator: { name: admin, passwordFile: $work/password } }
 END
   launch broker "${@:2}" "$broker" --config "$work/broker.yaml" --set admin.port=0
   await_broker broker
@@ -111,6 +111,12 @@ has_no_name() { sign_in billing/app && rejects 'no rule .* maps billing/app@RAFT
 check "a principal without a simple name is rejected" has_no_name
 is_no_administrator() { sign_in admin/laptop && rejects 'maps to the name of security.administrator' raftlog topic list; }
 check "a principal with the administrator's name is rejected" is_no_administrator
+is_observed() {
+  authorizer=observe start_kerberos broker && raftlog topic list &&
+    soon grep -q 'would be rejected .* maps to the name of security.administrator' "$work/broker.log"
+}
+check "observe mode accepts that principal, and warns" is_observed
+require "the broker starts" start_kerberos broker
 check "a missing ticket is named as the cause" rejects 'no Kerberos ticket' env KRB5CCNAME="$work/none" "$cli" topic list -b "$bootstrap" --sasl-mechanism GSSAPI
 
 require "anna gets a ticket" sign_in anna
