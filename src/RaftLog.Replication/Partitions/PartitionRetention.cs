@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Configs;
 using RaftLog.Primitives;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
@@ -49,16 +50,31 @@ internal sealed class PartitionRetention(
         return trims.Begin(newStart, reason);
     }
 
-    /// <summary>Applies the pause after a recovery, unless a replica's disk is low on space.</summary>
+    /// <summary>
+    /// Pauses retention after a recovery, which can rewind groups into expired records (ADR 0044). The pause lasts
+    /// until a newer record has expired too, or the size is twice its limit, so the log at most doubles.
+    /// </summary>
     private Offset LimitAfterRecovery(Offset expiredEnd, long nowMs)
     {
         var settings = partition.Settings;
-        if (settings.RecoveredAtMs is null || IsOutOfSpace || log.WorstSpaceLevel != SpaceLevel.Sufficient)
+        if (settings.RecoveredAtMs is not { } atMs || IsOutOfSpace || log.WorstSpaceLevel != SpaceLevel.Sufficient)
             return expiredEnd;
-        var end = ExpiredEnd(settings.WithRetentionPause(nowMs), nowMs);
-        if (end < expiredEnd && _loggedRecoveryMs != settings.RecoveredAtMs)
+
+        // A recovery far in the future comes from a wrong clock.
+        if (Math.Abs(nowMs - atMs) >= TopicSettings.RetentionPauseMsMax)
+            return expiredEnd;
+        var byAge = settings with { RetentionBytes = -1 };
+        var recoveredEnd = ExpiredEnd(byAge with { RetentionMs = Math.Max(0, nowMs - atMs) }, nowMs);
+        var limits = settings with
         {
-            _loggedRecoveryMs = settings.RecoveredAtMs;
+            RetentionMs = ExpiredEnd(byAge, nowMs) > recoveredEnd ? settings.RetentionMs : -1,
+            RetentionBytes =
+                settings.RetentionBytes < 0 ? -1 : 2 * Math.Min(settings.RetentionBytes, long.MaxValue / 2),
+        };
+        var end = ExpiredEnd(limits, nowMs);
+        if (end < expiredEnd && _loggedRecoveryMs != atMs)
+        {
+            _loggedRecoveryMs = atMs;
             Log.RetentionPaused(logger, partition.Name, expiredEnd);
         }
 

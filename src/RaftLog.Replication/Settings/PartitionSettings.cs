@@ -96,21 +96,6 @@ public sealed record PartitionSettings
     /// <summary>True if uploaded segments may leave the disk.</summary>
     internal bool MayEvict => this is { Compaction: null, IsInternal: false, Tiering.Uploads: true };
 
-    /// <summary>
-    /// Returns the limits that apply at a time. A recovery can rewind groups into expired records, and a deletion under
-    /// a consumer would send it to <c>auto.offset.reset</c> (ADR 0044). So each limit at most doubles, for a day.
-    /// </summary>
-    internal PartitionSettings WithRetentionPause(long nowMs) =>
-        // A recovery far in the future comes from a wrong clock.
-        RecoveredAtMs is { } at
-        && Math.Abs(nowMs - at) is < TopicSettings.RetentionPauseMsMax and var elapsedMs
-            ? this with
-            {
-                RetentionMs = elapsedMs < RetentionMs ? -1 : RetentionMs,
-                RetentionBytes = RetentionBytes is > 0 and < long.MaxValue / 2 ? 2 * RetentionBytes : RetentionBytes,
-            }
-            : this;
-
     internal LogOptions ToLogOptions() =>
         new()
         {

@@ -37,42 +37,51 @@ public class RetentionTests
     }
 
     [Theory]
-    [InlineData(7 * 24, 23, 0)]
-    [InlineData(7 * 24, 25, 1)]
-    [InlineData(2, 1, 0)]
-    [InlineData(2, 3, 1)]
-    [InlineData(7 * 24, -25, 1)]
-    public void After_a_recovery_retention_pauses_for_its_own_time_and_at_most_a_day(
-        int retentionHours,
+    [InlineData(23, null, 0)]
+    [InlineData(25, null, 1)]
+    [InlineData(-25, null, 1)]
+    [InlineData(10, 1, 0)]
+    [InlineData(10, 3, 2)]
+    public void After_a_recovery_retention_pauses_until_a_newer_record_expires_and_at_most_a_day(
         int hoursSinceRecovery,
+        int? hoursSinceNewRecord,
         long start
     )
     {
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
-        var partition = broker.Open(
-            AWeek with
-            {
-                RetentionMs = (long)TimeSpan.FromHours(retentionHours).TotalMilliseconds,
-                RecoveredAtMs = Ago(broker, TimeSpan.FromHours(hoursSinceRecovery)),
-            }
-        );
+        var recoveredAtMs = Ago(broker, TimeSpan.FromHours(hoursSinceRecovery));
+        var partition = broker.Open(AWeek with { RetentionMs = 2 * 3_600_000, RecoveredAtMs = recoveredAtMs });
         Produce(broker, partition, Ago(broker, Day * 30));
+        if (hoursSinceNewRecord is { } hours)
+            Produce(broker, partition, Ago(broker, TimeSpan.FromHours(hours)));
 
         Enforce(broker);
 
         Assert.Equal(start, partition.Status.LogStartOffset.Value);
     }
 
-    [Theory]
-    [InlineData(1000, 2000)]
-    [InlineData(-1, -1)]
-    [InlineData(long.MaxValue, long.MaxValue)]
-    public void After_a_recovery_the_size_limit_doubles_for_a_day(long limit, long doubled)
+    [Fact]
+    public void After_a_recovery_the_size_limit_doubles()
     {
-        var settings = AWeek with { RetentionBytes = limit, RecoveredAtMs = 0 };
+        Assert.True(StartWith(1500, isRecovered: false) > StartWith(3000, isRecovered: false));
+        Assert.Equal(StartWith(3000, isRecovered: false), StartWith(1500, isRecovered: true));
 
-        Assert.Equal(doubled, settings.WithRetentionPause(nowMs: 1).RetentionBytes);
-        Assert.Equal(limit, settings.WithRetentionPause((long)Day.TotalMilliseconds).RetentionBytes);
+        static long StartWith(long bytesMax, bool isRecovered)
+        {
+            using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
+            var partition = broker.Open(
+                AWeek with
+                {
+                    RetentionMs = -1,
+                    RetentionBytes = bytesMax,
+                    RecoveredAtMs = isRecovered ? Ago(broker, TimeSpan.Zero) : null,
+                }
+            );
+            for (var days = 400; days > 0; days -= 10)
+                Produce(broker, partition, Ago(broker, Day * days));
+            Enforce(broker);
+            return partition.Status.LogStartOffset.Value;
+        }
     }
 
     [Fact]

@@ -207,11 +207,12 @@ public sealed class RestoreLossTests : RecoveryScenario
                 var configs = new Dictionary<string, string> { [TopicConfigs.RetentionMs] = "600000" };
                 await RestoreAsync(await BackUpAsync(), new(Output.Topic, Replace: true, Configs: configs));
 
-                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(9));
+                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(16));
                 Assert.Single(await ReadAsync());
-                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(7));
+                await Cluster.ProduceAsync(Output.Topic);
+                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(16));
                 Assert.Empty(await ReadAsync());
-                Assert.Equal(1, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+                Assert.Equal(2, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
             },
             durationMax: TimeSpan.FromHours(1)
         );
