@@ -258,12 +258,17 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
     private async Task<List<Guid>> MarkAsync<TKey, TValue>(HandlerContext<TKey, TValue> context, CancellationToken ct)
     {
         var ids = context.RawRecords.Select(record => InboxTable.IdOf(context.GroupId, record)).ToList();
-        var wanted = _expected is null ? ids : [.. ids, .. _expected.Offsets.Keys, .. _expected.Marks];
+        var earlierIds = context.RawRecords.Select(record => InboxTable.EarlierIdOf(context.GroupId, record)).ToList();
+        List<Guid> wanted = [.. ids, .. earlierIds.OfType<Guid>()];
+        if (_expected is not null)
+            wanted.AddRange([.. _expected.Offsets.Keys, .. _expected.Marks]);
         var rows = await _table.ReadAsync(wanted, ct).ConfigureAwait(false);
         if (_expected is not null && (context.Progress as InboxProgress)?.Check(_expected, rows) != true)
             _expected = null;
         var seen = rows.Keys.ToHashSet();
-        var fresh = ids.Zip(context.Records).Where(each => seen.Add(each.First)).ToList();
+        var fresh = ids.Zip(context.Records, earlierIds)
+            .Where(each => seen.Add(each.First) && !(each.Third is { } earlier && rows.ContainsKey(earlier)))
+            .ToList();
         if (fresh.Count < ids.Count)
             Repeats.Add(
                 ids.Count - fresh.Count,

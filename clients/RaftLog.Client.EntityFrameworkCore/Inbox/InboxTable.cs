@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
+using RaftLog.Client.Hosting;
 using RaftLog.Client.Hosting.Handlers;
 using static Microsoft.EntityFrameworkCore.EF;
 
@@ -18,6 +19,10 @@ internal sealed class InboxTable(DbContext context)
     /// The position and timestamp of a redriven record's original, as <c>raftlog queue redrive</c> writes it.
     /// </summary>
     private const string OriginHeader = "raftlog-origin";
+
+    /// <summary>The headers of a share group's dead letter (KIP-1191).</summary>
+    private const string QueueOffsetHeader = "__dlq.errors.offset",
+        QueueGroupHeader = "__dlq.errors.group";
 
     /// <summary>At 5,000 locks, SQL Server locks the whole table.</summary>
     private const int RowsPerDeletion = 2000;
@@ -39,27 +44,15 @@ internal sealed class InboxTable(DbContext context)
 
     /// <summary>
     /// Identifies a record for a group: by its outbox id, or else by its position and timestamp. The content counts
-    /// too, because offsets are reused, and applications copy headers to other records.
+    /// too, because offsets are reused, and applications copy headers to other records. A dead letter also has its
+    /// failure, because all letters of a record have that record's id.
     /// </summary>
-    internal static Guid IdOf(string group, in ConsumedRecord<byte[], byte[]> record)
-    {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var origin = record.Headers.GetText(OutboxOptions.IdHeader)
-            ?? record.Headers.GetText(OriginHeader)
-            ?? FormattableString.Invariant(
-                $"{record.Partition}@{record.Offset}@{record.Timestamp.ToUnixTimeMilliseconds()}"
-            );
-        hash.AppendData(
-            Encoding.UTF8.GetBytes(
-                FormattableString.Invariant(
-                    $"{record.Topic}\0{group}\0{origin}\0{record.Key?.Length}\0{record.Value?.Length}\0"
-                )
-            )
-        );
-        hash.AppendData(record.Key ?? []);
-        hash.AppendData(record.Value ?? []);
-        return new Guid(hash.GetHashAndReset().AsSpan(0, 16), bigEndian: true);
-    }
+    internal static Guid IdOf(string group, in ConsumedRecord<byte[], byte[]> record) =>
+        IdOf(group, record, FailuresOf(group, record));
+
+    /// <summary>Returns the id that earlier releases have stored for a dead letter; null for other records.</summary>
+    internal static Guid? EarlierIdOf(string group, in ConsumedRecord<byte[], byte[]> record) =>
+        FailuresOf(group, record).Length == 0 ? null : IdOf(group, record, failures: "");
 
     /// <summary>Identifies the row with a group's progress in a partition.</summary>
     internal static Guid IdOf(string group, ProgressKey key)
@@ -114,5 +107,44 @@ internal sealed class InboxTable(DbContext context)
             .Take(RowsPerDeletion);
         while (await oldest.AnyAsync(ct).ConfigureAwait(false))
             await oldest.ExecuteDeleteAsync(ct).ConfigureAwait(false);
+    }
+
+    private static Guid IdOf(string group, in ConsumedRecord<byte[], byte[]> record, string failures)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var origin = record.Headers.GetText(OutboxOptions.IdHeader)
+            ?? record.Headers.GetText(OriginHeader)
+            ?? FormattableString.Invariant(
+                $"{record.Partition}@{record.Offset}@{record.Timestamp.ToUnixTimeMilliseconds()}"
+            );
+        hash.AppendData(
+            Encoding.UTF8.GetBytes(
+                FormattableString.Invariant(
+                    $"{record.Topic}\0{group}\0{origin}{failures}\0{record.Key?.Length}\0{record.Value?.Length}\0"
+                )
+            )
+        );
+        hash.AppendData(record.Key ?? []);
+        hash.AppendData(record.Value ?? []);
+        return new Guid(hash.GetHashAndReset().AsSpan(0, 16), bigEndian: true);
+    }
+
+    /// <summary>Names the other groups that have given a record up, each with the offset that it had there.</summary>
+    private static string FailuresOf(string group, in ConsumedRecord<byte[], byte[]> record)
+    {
+        var (failures, offset) = ("", "");
+        foreach (var (name, value) in record.Headers)
+        {
+            if (name is DeadLetterHeaders.Offset or QueueOffsetHeader)
+                offset = Encoding.UTF8.GetString(value ?? []);
+            else if (
+                name is DeadLetterHeaders.Group or QueueGroupHeader
+                && Encoding.UTF8.GetString(value ?? []) is var failed
+                && failed != group
+            )
+                failures += $" {failed}@{offset}";
+        }
+
+        return failures;
     }
 }

@@ -63,6 +63,29 @@ public class InboxTests
         Assert.Equal(["tea", "coffee", "cake", "last"], await scene.EffectsUntilAsync("last"));
     }
 
+    [Theory]
+    [InlineData("raftlog-dlq-")]
+    [InlineData("__dlq.errors.")]
+    public async Task Each_failure_of_an_outbox_record_is_a_new_dead_letter(string prefix)
+    {
+        await using var scene = await Scene.StartAsync();
+        foreach (var failure in (string[])["stock@1", "shipping@1", "stock@1", "stock@7"])
+        {
+            var (group, offset) = (failure.Split('@')[0], failure.Split('@')[1]);
+            var origin = new[]
+            {
+                RecordHeaders.Text($"{prefix}offset", offset),
+                RecordHeaders.Text($"{prefix}group", group),
+            };
+            await SendAsync(scene, "tea", new() { Headers = [.. WithId.Headers!, .. origin] });
+        }
+
+        await SendAsync(scene, "last");
+        await StartAsync(scene);
+
+        Assert.Equal(["tea", "tea", "tea", "last"], await scene.EffectsUntilAsync("last"));
+    }
+
     [Fact]
     public async Task A_new_record_at_a_reused_offset_is_handled_even_with_the_same_timestamp()
     {
