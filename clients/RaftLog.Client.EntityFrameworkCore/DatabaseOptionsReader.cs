@@ -30,6 +30,7 @@ internal sealed class DatabaseOptionsReader(IConfigurationSection section) : Sec
             new(StringComparer.OrdinalIgnoreCase)
             {
                 [nameof(options.Retention)] = static (o, text) => o.Retention = Duration(text),
+                [nameof(options.SavesSynchronously)] = static (o, text) => o.SavesSynchronously = ParseBoolean(text),
                 [nameof(options.IsolationLevel)] = static (o, text) =>
                     o.IsolationLevel = ParseEnum<System.Data.IsolationLevel>(text, "isolation level"),
             }

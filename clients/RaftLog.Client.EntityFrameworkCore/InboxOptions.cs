@@ -18,6 +18,12 @@ public sealed class InboxOptions
     /// </summary>
     public IsolationLevel IsolationLevel { get; set; } = IsolationLevel.Unspecified;
 
+    /// <summary>
+    /// True to save a handler's changes with <c>SaveChanges</c>, and false for <c>SaveChangesAsync</c>. By default, the
+    /// inbox uses the first only if the context or its interceptors override nothing but that method.
+    /// </summary>
+    public bool? SavesSynchronously { get; set; }
+
     /// <inheritdoc cref="OutboxOptions.ReadFrom"/>
     public void ReadFrom(IConfigurationSection section) => new DatabaseOptionsReader(section).Read(this);
 

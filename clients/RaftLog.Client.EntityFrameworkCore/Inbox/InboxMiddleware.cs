@@ -231,15 +231,14 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
         Exception? failure = null;
         db.SaveChangesFailed += (_, e) => failure = e.Exception;
         db.SavedChanges += (_, _) => failure = null;
-        if (SaveOverrides.Of(db).IsOnlySync)
-            SaveWithOverride();
+        if (SaveMethod.IsSynchronous(db, options))
+            SaveSynchronously();
         else
             await db.SaveChangesAsync(ct).ConfigureAwait(false);
         if (failure is not null)
             ExceptionDispatchInfo.Throw(failure);
 
-        // The asynchronous method would bypass the override, and the events that it collects.
-        void SaveWithOverride() => db.SaveChanges();
+        void SaveSynchronously() => db.SaveChanges();
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using RaftLog.Client.EntityFrameworkCore;
@@ -87,6 +88,38 @@ public class InboxSetupTests
         Assert.StartsWith(message, failure.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(null, "intercepted")]
+    [InlineData(false, "tea")]
+    public async Task The_inbox_saves_with_the_method_that_an_interceptor_has(bool? isSynchronous, string effect)
+    {
+        await using var scene = await Scene.StartAsync();
+
+        await StartAsync(scene, b =>
+            b.AddInbox<Shop>(o => o.SavesSynchronously = isSynchronous)
+                .Services.ConfigureDbContext<Shop>(static o => o.AddInterceptors(new OnlySynchronous()))
+        );
+
+        Assert.Equal([effect], await scene.EffectsUntilAsync(effect));
+    }
+
+    [Fact]
+    public async Task An_override_and_an_interceptor_of_different_methods_fail_the_startup()
+    {
+        await using var scene = await Scene.StartAsync();
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            StartAsync(scene, b =>
+                b.AddInbox<SynchronousContext>()
+                    .Services.AddDbContext<SynchronousContext>(o =>
+                        scene.UseDatabase(o.AddInterceptors(new OnlyAsynchronous()))
+                    )
+            )
+        );
+
+        Assert.Contains("Set InboxOptions.SavesSynchronously", failure.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>
     /// Sends one record, and starts a handler that adds its effect and then throws any given exception.
     /// </summary>
@@ -136,6 +169,35 @@ public class InboxSetupTests
                 await next(ct);
             }
         }
+    }
+
+    internal sealed class SynchronousContext(DbContextOptions<SynchronousContext> options) : DbContext(options)
+    {
+        public override int SaveChanges() => 0;
+
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddInboxTable();
+    }
+
+    private sealed class OnlySynchronous : SaveChangesInterceptor
+    {
+        public override InterceptionResult<int> SavingChanges(
+            DbContextEventData eventData,
+            InterceptionResult<int> result
+        )
+        {
+            foreach (var effect in eventData.Context!.ChangeTracker.Entries<Effect>())
+                effect.Entity.Text = "intercepted";
+            return result;
+        }
+    }
+
+    private sealed class OnlyAsynchronous : SaveChangesInterceptor
+    {
+        public override ValueTask<InterceptionResult<int>> SavingChangesAsync(
+            DbContextEventData eventData,
+            InterceptionResult<int> result,
+            CancellationToken cancellationToken = default
+        ) => new(result);
     }
 
     private sealed class StatementCancelledException() : DbException("The server has cancelled the statement.")
