@@ -171,10 +171,13 @@ public static class RaftLogBuilderExtensions
     {
         var key = typeof(TContext);
         services.AddKeyedSingleton(key, (root, _) =>
-            new ScopedOutbox.Precondition(() => ContextLifetime.CheckAsync<TContext>(services, root, nameof(IOutbox)))
+            new ScopedOutbox.Precondition(root, () =>
+                ContextLifetime.CheckAsync<TContext>(services, root, nameof(IOutbox))
+            )
         );
         services.AddKeyedScoped<IOutbox>(key, (scope, _) =>
             new ScopedOutbox(
+                scope,
                 scope.GetRequiredService<TContext>,
                 scope.GetRequiredKeyedService<ScopedOutbox.Precondition>(key)
             )

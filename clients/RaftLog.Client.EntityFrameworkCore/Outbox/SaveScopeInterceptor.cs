@@ -8,6 +8,11 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 internal sealed class SaveScopeInterceptor(OutboxInterceptor outbox, ISaveChangesInterceptor all)
     : ISaveChangesInterceptor
 {
+    private static readonly AsyncLocal<DbContext?> Saving = new();
+
+    /// <summary>The context whose interceptors or hook have called the current code; null if there is none.</summary>
+    internal static DbContext? CurrentContext => Saving.Value;
+
     public InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
     {
         using var scope = Begin(eventData);
@@ -66,16 +71,19 @@ internal sealed class SaveScopeInterceptor(OutboxInterceptor outbox, ISaveChange
         var pending = outbox.PendingOf(context);
         pending.BeginSave();
         pending.InterceptorDepth++;
-        return new(pending);
+        var scope = new Scope(pending, Saving.Value);
+        Saving.Value = context;
+        return scope;
     }
 
-    private sealed class Scope(PendingRecords pending) : IDisposable
+    private sealed class Scope(PendingRecords pending, DbContext? outer) : IDisposable
     {
         private bool _isComplete;
 
         public void Dispose()
         {
             pending.InterceptorDepth--;
+            Saving.Value = outer;
             if (!_isComplete)
                 pending.FailBeforeWrite();
         }

@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -73,6 +74,20 @@ public class OutboxSetupTests
         await Scene.SaveAsync(host, "orders", "k:1");
 
         Assert.Equal(["k:1"], await scene.ReadAsync("orders"));
+    }
+
+    [Fact]
+    public async Task A_hook_cannot_use_the_outbox_that_a_pooled_context_resolves()
+    {
+        await using var scene = await Scene.StartAsync();
+        var host = await scene.StartInstanceAsync(static o =>
+            o.OnSaving = static async (db, ct) =>
+                await db.GetService<IOutbox>().AddRecordAsync("orders", "k", "event", ct: ct)
+        );
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => Scene.SaveAsync(host, "orders", "k:1"));
+
+        Assert.Contains("belongs to the root provider", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
