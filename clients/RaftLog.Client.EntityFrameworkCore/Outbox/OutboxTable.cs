@@ -1,5 +1,6 @@
 using System.Data;
 using System.Security.Cryptography;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
 using RaftLog.Client.Hosting.ExactlyOnce;
 using static Microsoft.EntityFrameworkCore.EF;
@@ -263,10 +264,14 @@ internal sealed class OutboxTable(DbContext context)
         ];
     }
 
-    /// <summary>A pooled connection to MySQL or SQL Server may still have the level read uncommitted.</summary>
+    /// <summary>
+    /// A pooled connection to MySQL or SQL Server may still have the level read uncommitted. Outside a transaction, an
+    /// interceptor may send the query to a replica, which still has published rows.
+    /// </summary>
     private async Task<List<OutboxRecord>> ReadCommittedAsync(IQueryable<OutboxRecord> query, CancellationToken ct)
     {
-        if (!context.IsMySql() && !context.IsSqlServer())
+        var mayUseReplica = !context.IsSqlite() && Interceptors.HasForeign<IDbCommandInterceptor>(context);
+        if (!context.IsMySql() && !context.IsSqlServer() && !mayUseReplica)
             return await query.ToListAsync(ct).ConfigureAwait(false);
         var usual = context.IsMySql() ? IsolationLevel.RepeatableRead : IsolationLevel.ReadCommitted;
         var transaction = await context.Database.BeginTransactionAsync(usual, ct).ConfigureAwait(false);
