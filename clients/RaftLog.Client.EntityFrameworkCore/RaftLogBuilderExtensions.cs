@@ -153,6 +153,7 @@ public static class RaftLogBuilderExtensions
             Loops =
             [
                 OutboxMonitor.Of<TContext>(root).RunAsync,
+                stopping => outbox.Writer.Relayed?.PrepareAsync(stopping) ?? Task.CompletedTask,
                 stopping => options.RunsRelay ? relay.RunAsync(stopping) : Task.CompletedTask,
             ],
         };

@@ -40,11 +40,42 @@ internal sealed class RelayedTables
             _known[location] = true;
     }
 
+    /// <summary>
+    /// Reads the relay's side of the checks in advance. Otherwise each of the first saves would hold one connection and
+    /// wait for a second, which can exhaust the pool. Never throws.
+    /// </summary>
+    internal async Task PrepareAsync(CancellationToken ct)
+    {
+        // After a failure, the first check reads it instead.
+        await _database
+            .UseAsync(async relay =>
+            {
+                if (!SchemaSwitches.MayRedirect(relay) || relay.IsSqlite())
+                    return;
+                _relayDatabase ??= await ReadNameAsync(relay, ct).ConfigureAwait(false);
+                if (relay.IsMySql())
+                    _relaySession ??= await ReadSessionAsync(relay, ct).ConfigureAwait(false);
+            })
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     /// <summary>SQLite calls every database "main".</summary>
     private static string NameOf(DbContext context) =>
         context.IsSqlite()
             ? context.Database.GetDbConnection().DataSource
             : context.Database.GetDbConnection().Database;
+
+    private static async Task<string> ReadNameAsync(DbContext context, CancellationToken ct)
+    {
+        await context.Database.OpenConnectionAsync(ct).ConfigureAwait(false);
+        return NameOf(context);
+    }
+
+    private static async Task<string> ReadSessionAsync(DbContext context, CancellationToken ct) =>
+        await context
+            .Database.SqlQueryRaw<string>("SELECT CONCAT_WS('/', @@hostname, @@port, DATABASE()) AS Value")
+            .SingleAsync(ct)
+            .ConfigureAwait(false) + $"/{LocationOf(context).Table}";
 
     private static Location LocationOf(DbContext context) =>
         new(
@@ -88,14 +119,8 @@ internal sealed class RelayedTables
     /// </summary>
     private async Task<bool> HasRelaysSessionAsync(DbContext context, CancellationToken ct)
     {
-        _relaySession ??= await AsRelayAsync(ReadAsync).ConfigureAwait(false);
-        return await ReadAsync(context).ConfigureAwait(false) == _relaySession;
-
-        async Task<string> ReadAsync(DbContext each) =>
-            await each
-                .Database.SqlQueryRaw<string>("SELECT CONCAT_WS('/', @@hostname, @@port, DATABASE()) AS Value")
-                .SingleAsync(ct)
-                .ConfigureAwait(false) + $"/{LocationOf(each).Table}";
+        _relaySession ??= await AsRelayAsync(relay => ReadSessionAsync(relay, ct)).ConfigureAwait(false);
+        return await ReadSessionAsync(context, ct).ConfigureAwait(false) == _relaySession;
     }
 
     /// <summary>
@@ -104,12 +129,7 @@ internal sealed class RelayedTables
     /// </summary>
     private async Task<bool> IsCopyAsync(DbContext context, bool isEachSave, CancellationToken ct)
     {
-        _relayDatabase ??= await AsRelayAsync(async relay =>
-            {
-                await relay.Database.OpenConnectionAsync(ct).ConfigureAwait(false);
-                return NameOf(relay);
-            })
-            .ConfigureAwait(false);
+        _relayDatabase ??= await AsRelayAsync(relay => ReadNameAsync(relay, ct)).ConfigureAwait(false);
         var level = context.Database.CurrentTransaction?.GetDbTransaction().IsolationLevel;
         var hasSnapshot = level is not (null or IsolationLevel.ReadCommitted) || Transaction.Current is not null;
         if ((isEachSave || hasSnapshot) && NameOf(context) == _relayDatabase)
