@@ -92,9 +92,7 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
         );
         _peerAddress?.EndPoint.Slots = limits.PeerConnections.CreateSlots("peers", metrics.Resources, logger);
         _peerAddress?.EndPoint.IsPolled = SocketTransport.AllowsInlineCompletions;
-        var reserved = AuthorizationChecks.PasswordOnlyUserOf(options.Security) is { } name
-            ? new ReservedUser(name, options.Security.Authorizer == AuthorizerKind.Acl, logger)
-            : null;
+        var reserved = ReservedUserOf(options.Security, logger);
         _sasl = [.. options.Listeners.Select((each, i) => SaslListenerSettings.Of(each, i, reserved, time, logger))];
         foreach (var listener in options.Listeners)
             _tls.Add(ListenerTls.Open(listener, _tls.Count, metrics.Certificates.Expire, time, logger));
@@ -215,6 +213,11 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
     /// <summary>The file watchers, which live as long as the sockets.</summary>
     private IEnumerable<IDisposable?> Owned() =>
         [.. _tls, .. _sasl.Select(static rules => rules?.Tokens), _access.BearerTokens];
+
+    private static ReservedUser? ReservedUserOf(SecurityOptions security, ILogger logger) =>
+        AuthorizationChecks.PasswordOnlyUserOf(security) is { } name
+            ? new(name, security.Authorizer == AuthorizerKind.Acl, logger)
+            : null;
 
     /// <summary>Advertises the bound IP address instead of localhost, which not every client can resolve.</summary>
     private static BrokerEndpoint AdvertisedOf(ListenerOptions listener, IPEndPoint bound)
