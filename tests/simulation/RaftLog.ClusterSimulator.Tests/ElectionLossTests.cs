@@ -164,7 +164,14 @@ public sealed class ElectionLossTests : RecoveryScenario
             Assert.Equal(end, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
             await Task.WhenAll(StartBrokerAsync(4), StartBrokerAsync(5));
             await Cluster.Operator.CommitAsync("later", Output, 0);
-            Assert.Equal(0, (await Cluster.Operator.FetchOffsetAsync("later", Output)).CommittedOffset);
+            Assert.Equal(end, (await Cluster.Operator.FetchOffsetAsync("later", Output)).CommittedOffset);
+
+            // Kafka's rule applies to a topic that no recovery has touched.
+            var created = new TopicPartition("created", 0);
+            await Cluster.Operator.CreateTopicAsync(created.Topic, partitions: 1, replicas: 1);
+            await Cluster.Operator.TrimAsync(created, await Cluster.ProduceAsync(created.Topic) + 1);
+            await Cluster.Operator.CommitAsync("later", created, 0);
+            Assert.Equal(0, (await Cluster.Operator.FetchOffsetAsync("later", created)).CommittedOffset);
         });
 
     [Fact]
