@@ -541,6 +541,6 @@ public sealed class ReplicationHost : IDisposable
                 partition.TickTiering(SpaceCheck.WantsEviction, isAnyDiskFull);
         }
 
-        return _retention.RunIfDueAsync(isAnyDiskFull);
+        return _retention.RunIfDueAsync(isAnyDiskFull, isAnyDiskLow: ClusterSpace.Levels.Count > 0);
     }
 }

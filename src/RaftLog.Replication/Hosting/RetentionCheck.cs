@@ -24,7 +24,7 @@ internal sealed class RetentionCheck(
     ILogger logger
 )
 {
-    /// <summary>The interval while any disk is full, so that lowering retention frees space promptly.</summary>
+    /// <summary>The interval while a disk lacks space, so that a lower retention or the end of a pause frees it.</summary>
     private static readonly TimeSpan FullDiskInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The interval between saves of the running timers, and the least uptime before a check.</summary>
@@ -72,11 +72,12 @@ internal sealed class RetentionCheck(
             Log.ClockIsTrusted(logger, _calendar.GetUtcNow());
     }
 
-    internal Task RunIfDueAsync(bool isAnyDiskFull)
+    internal Task RunIfDueAsync(bool isAnyDiskFull, bool isAnyDiskLow)
     {
         var elapsed = _calendar.GetElapsedTime(_lastRun);
         var isDue = elapsed >= Interval || (elapsed >= SaveInterval && elapsed + _earlierUptime >= Interval);
-        if (!isDue && (!isAnyDiskFull || elapsed < FullDiskInterval))
+        var isUrgent = isAnyDiskFull || (isAnyDiskLow && _earlierUptime is null);
+        if (!isDue && (!isUrgent || elapsed < FullDiskInterval))
             return Task.CompletedTask;
         (_lastRun, _earlierUptime) = (_calendar.GetTimestamp(), null);
         return RunAsync();
