@@ -87,6 +87,14 @@ internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cl
         ];
     }
 
+    internal string[] WarnOfQuarantine(List<int> notUploaded) =>
+        notUploaded.Count > 0 && cluster.Image.FormatLevel >= ClusterFeatures.ReconciliationLevel
+            ?
+            [
+                $"The backup may lack records of the existing {string.Join(", ", notUploaded.Select(index => $"{existing.Name}-{index}"))}. Those logs move to the brokers' quarantine folders, which may then have the only copy: read them with 'raftlog broker storage dump'. Stop their producers first.",
+            ]
+            : [];
+
     /// <summary>Reports the records that a replacement drops, and so the offsets to which groups go back.</summary>
     internal async Task<string[]> WarnAsync(
         RestorePoint[] points,

@@ -101,6 +101,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                 .. WarningsOf(order, points, isLive, isOwn),
                 .. WarnOfSchemas(order, metadata),
                 .. ofReplacement,
+                .. replacement?.WarnOfQuarantine(kept) ?? [],
             ],
         };
 

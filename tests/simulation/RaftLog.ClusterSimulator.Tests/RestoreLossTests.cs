@@ -84,9 +84,9 @@ public sealed class RestoreLossTests : RecoveryScenario
 
             await Cluster.ProduceAsync("idle");
 
-            Assert.NotNull(
-                await Api.RestoreAsync(backup, new TopicRestoreRequest(Output.Topic, "idle", Replace: true))
-            );
+            var receipt = await Api.RestoreAsync(backup, new TopicRestoreRequest(Output.Topic, "idle", Replace: true));
+
+            Assert.Contains(receipt!.Warnings!, static each => each.Contains("quarantine", StringComparison.Ordinal));
             await EventuallyAsync(() => Cluster.Quarantined(1).Count == 1);
         });
 
