@@ -26,6 +26,9 @@ internal sealed class PartitionRetention(
     ILogger logger
 )
 {
+    /// <summary>The time for which the log may grow after a recovery, while groups replay its expired records.</summary>
+    private const long ReplayMsMax = 3_600_000;
+
     private readonly PartitionLog _log = log.Store;
     private LogIndex _warnedOfFuture;
     private long? _loggedRecoveryMs;
@@ -51,8 +54,8 @@ internal sealed class PartitionRetention(
     }
 
     /// <summary>
-    /// Pauses retention after a recovery, which can rewind groups into expired records (ADR 0044). The pause lasts
-    /// until a newer record has expired too, or the size is twice its limit, so the log at most doubles.
+    /// Pauses retention after a recovery, which can rewind groups into expired records (ADR 0044). The pause lasts until
+    /// a closed segment with newer records has expired too, or is an hour old. That bounds the log's growth.
     /// </summary>
     private Offset LimitAfterRecovery(Offset expiredEnd, long nowMs)
     {
@@ -63,22 +66,20 @@ internal sealed class PartitionRetention(
         // A recovery far in the future comes from a wrong clock.
         if (Math.Abs(nowMs - atMs) >= TopicSettings.RetentionPauseMsMax)
             return expiredEnd;
-        var byAge = settings with { RetentionBytes = -1 };
-        var recoveredEnd = ExpiredEnd(byAge with { RetentionMs = Math.Max(0, nowMs - atMs) }, nowMs);
-        var limits = settings with
-        {
-            RetentionMs = ExpiredEnd(byAge, nowMs) > recoveredEnd ? settings.RetentionMs : -1,
-            RetentionBytes =
-                settings.RetentionBytes < 0 ? -1 : 2 * Math.Min(settings.RetentionBytes, long.MaxValue / 2),
-        };
-        var end = ExpiredEnd(limits, nowMs);
-        if (end < expiredEnd && _loggedRecoveryMs != atMs)
+        var oldEnd = Offset.Max(expiredEnd, EndOlderThan(ReplayMsMax));
+        if (Offset.Min(oldEnd, _log.SegmentBoundaries[^1].BaseOffset) > EndOlderThan(Math.Max(0, nowMs - atMs)))
+            return expiredEnd;
+        var start = state.FirstReadable(_log.FirstOffset);
+        if (start < expiredEnd && _loggedRecoveryMs != atMs)
         {
             _loggedRecoveryMs = atMs;
             Log.RetentionPaused(logger, partition.Name, expiredEnd);
         }
 
-        return end;
+        return start;
+
+        Offset EndOlderThan(long ageMs) =>
+            ExpiredEnd(settings with { RetentionMs = ageMs, RetentionBytes = -1 }, nowMs);
     }
 
     private Offset ExpiredEnd(PartitionSettings settings, long nowMs)

@@ -36,24 +36,35 @@ public class RetentionTests
         Assert.Equal((5, 7), (partition.Status.LogStartOffset.Value, partition.Status.HighWatermark.Value));
     }
 
+    /// <summary>Each record has its own segment, and the first is from before the recovery.</summary>
     [Theory]
-    [InlineData(23, null, 0)]
-    [InlineData(25, null, 1)]
-    [InlineData(-25, null, 1)]
-    [InlineData(10, 1, 0)]
-    [InlineData(10, 3, 2)]
-    public void After_a_recovery_retention_pauses_until_a_newer_record_expires_and_at_most_a_day(
-        int hoursSinceRecovery,
-        int? hoursSinceNewRecord,
+    [InlineData(23 * 60, 10, new int[0], 0)]
+    [InlineData(25 * 60, 10, new int[0], 1)]
+    [InlineData(-25 * 60, 10, new int[0], 1)]
+    [InlineData(600, 10, new[] { 599 }, 0)] // only the active segment is newer, as with the recovery's own markers
+    [InlineData(600, 10, new[] { 8, 1 }, 0)]
+    [InlineData(600, 10, new[] { 12, 1 }, 2)]
+    [InlineData(600, 120, new[] { 50, 1 }, 0)]
+    [InlineData(600, 120, new[] { 70, 1 }, 1)]
+    public void After_a_recovery_retention_pauses_until_a_newer_segment_has_expired_or_is_an_hour_old(
+        int minutesSinceRecovery,
+        int retentionMinutes,
+        int[] minutesSinceRecords,
         long start
     )
     {
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
-        var recoveredAtMs = Ago(broker, TimeSpan.FromHours(hoursSinceRecovery));
-        var partition = broker.Open(AWeek with { RetentionMs = 2 * 3_600_000, RecoveredAtMs = recoveredAtMs });
+        var partition = broker.Open(
+            AWeek with
+            {
+                RetentionMs = retentionMinutes * 60_000L,
+                SegmentMs = 1000,
+                RecoveredAtMs = Ago(broker, TimeSpan.FromMinutes(minutesSinceRecovery)),
+            }
+        );
         Produce(broker, partition, Ago(broker, Day * 30));
-        if (hoursSinceNewRecord is { } hours)
-            Produce(broker, partition, Ago(broker, TimeSpan.FromHours(hours)));
+        foreach (var minutes in minutesSinceRecords)
+            Produce(broker, partition, Ago(broker, TimeSpan.FromMinutes(minutes)));
 
         Enforce(broker);
 
@@ -61,24 +72,28 @@ public class RetentionTests
     }
 
     [Fact]
-    public void After_a_recovery_the_size_limit_doubles()
+    public void After_a_recovery_a_log_exceeds_its_size_limit_until_the_newer_records_do()
     {
-        Assert.True(StartWith(1500, isRecovered: false) > StartWith(3000, isRecovered: false));
-        Assert.Equal(StartWith(3000, isRecovered: false), StartWith(1500, isRecovered: true));
+        using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
+        var recoveredAtMs = Ago(broker, TimeSpan.FromMinutes(50));
+        var partition = broker.Open(
+            AWeek with
+            {
+                RetentionMs = -1,
+                RetentionBytes = 1000,
+                SegmentMs = 1000,
+                RecoveredAtMs = recoveredAtMs,
+            }
+        );
 
-        static long StartWith(long bytesMax, bool isRecovered)
+        Assert.Equal(0, StartAfter(fromMinutesAgo: 100, records: 45));
+        Assert.Equal(0, StartAfter(fromMinutesAgo: 49, records: 2));
+        Assert.True(StartAfter(fromMinutesAgo: 45, records: 40) > 47);
+
+        long StartAfter(int fromMinutesAgo, int records)
         {
-            using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
-            var partition = broker.Open(
-                AWeek with
-                {
-                    RetentionMs = -1,
-                    RetentionBytes = bytesMax,
-                    RecoveredAtMs = isRecovered ? Ago(broker, TimeSpan.Zero) : null,
-                }
-            );
-            for (var days = 400; days > 0; days -= 10)
-                Produce(broker, partition, Ago(broker, Day * days));
+            for (var i = 0; i < records; i++)
+                Produce(broker, partition, Ago(broker, TimeSpan.FromMinutes(fromMinutesAgo - i)));
             Enforce(broker);
             return partition.Status.LogStartOffset.Value;
         }

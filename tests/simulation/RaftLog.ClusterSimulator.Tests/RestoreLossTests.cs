@@ -204,17 +204,25 @@ public sealed class RestoreLossTests : RecoveryScenario
                 await Cluster.ProduceAsync(Output.Topic);
                 await Cluster.Operator.CommitAsync("g", Output, 0);
                 await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(15));
-                var configs = new Dictionary<string, string> { [TopicConfigs.RetentionMs] = "600000" };
+                var configs = new Dictionary<string, string>
+                {
+                    [TopicConfigs.RetentionMs] = "600000",
+                    [TopicConfigs.SegmentMs] = "1000",
+                };
                 await RestoreAsync(await BackUpAsync(), new(Output.Topic, Replace: true, Configs: configs));
 
                 await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(16));
                 Assert.Single(await ReadAsync());
-                await Cluster.ProduceAsync(Output.Topic);
-                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(16));
-                Assert.Empty(await ReadAsync());
+                for (var segments = 0; segments < 2; segments++)
+                {
+                    await Cluster.ProduceAsync(Output.Topic);
+                    await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(8));
+                }
+
+                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(8));
                 Assert.Equal(2, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
             },
-            durationMax: TimeSpan.FromHours(1)
+            durationMax: TimeSpan.FromHours(2)
         );
 
     [Fact]
