@@ -35,10 +35,12 @@ internal static class Interceptors
     internal static TInterceptor? Find<TInterceptor>(DbContext context) =>
         Find<TInterceptor>(context.GetService<IDbContextOptions>());
 
-    /// <summary>True if the application has such an interceptor, which may choose another database.</summary>
-    internal static bool HasForeign<TInterceptor>(DbContext context) =>
+    /// <summary>True if the application has an interceptor that may choose each connection's database.</summary>
+    internal static bool HasConnectionInterceptor(DbContext context) =>
         AllOf(context.GetService<IDbContextOptions>())
-            .Any(static each => each is TInterceptor && each.GetType().Assembly != typeof(Interceptors).Assembly);
+            .Any(static each =>
+                each is IDbConnectionInterceptor && each.GetType().Assembly != typeof(Interceptors).Assembly
+            );
 
     private static TInterceptor? Find<TInterceptor>(IDbContextOptions options) =>
         AllOf(options).OfType<TInterceptor>().FirstOrDefault();

@@ -1,6 +1,5 @@
 using System.Data;
 using System.Security.Cryptography;
-using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
 using RaftLog.Client.Hosting.ExactlyOnce;
 using static Microsoft.EntityFrameworkCore.EF;
@@ -252,11 +251,10 @@ internal sealed class OutboxTable(DbContext context)
             .ToDictionaryAsync(static each => each.Sequence, ct)
             .ConfigureAwait(false);
 
-        // A row that is gone by now was published by another relay, or deleted by an operator.
+        // A missing row was published or deleted since, or a read replica lacks it. No later row may overtake it.
         return
         [
-            .. from each in batch
-            where each.Size <= InlineBytesMax || whole.ContainsKey(each.Sequence)
+            .. from each in batch.TakeWhile(each => each.Size <= InlineBytesMax || whole.ContainsKey(each.Sequence))
             select whole.GetValueOrDefault(each.Sequence, each) with
             {
                 IsKeyHeld = each.IsKeyHeld,
@@ -264,14 +262,10 @@ internal sealed class OutboxTable(DbContext context)
         ];
     }
 
-    /// <summary>
-    /// A pooled connection to MySQL or SQL Server may still have the level read uncommitted. Outside a transaction, an
-    /// interceptor may send the query to a replica, which still has published rows.
-    /// </summary>
+    /// <summary>A pooled connection to MySQL or SQL Server may still have the level read uncommitted.</summary>
     private async Task<List<OutboxRecord>> ReadCommittedAsync(IQueryable<OutboxRecord> query, CancellationToken ct)
     {
-        var mayUseReplica = !context.IsSqlite() && Interceptors.HasForeign<IDbCommandInterceptor>(context);
-        if (!context.IsMySql() && !context.IsSqlServer() && !mayUseReplica)
+        if (!context.IsMySql() && !context.IsSqlServer())
             return await query.ToListAsync(ct).ConfigureAwait(false);
         var usual = context.IsMySql() ? IsolationLevel.RepeatableRead : IsolationLevel.ReadCommitted;
         var transaction = await context.Database.BeginTransactionAsync(usual, ct).ConfigureAwait(false);

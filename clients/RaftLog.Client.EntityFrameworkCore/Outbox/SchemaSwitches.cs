@@ -27,7 +27,7 @@ internal sealed partial class SchemaSwitches : DbCommandInterceptor
 
     /// <summary>True if such a statement or an interceptor may have redirected the context's connection.</summary>
     internal static bool MayRedirect(DbContext context) =>
-        Instance._contexts.TryGetValue(context, out _) || Interceptors.HasForeign<IDbConnectionInterceptor>(context);
+        Instance._contexts.TryGetValue(context, out _) || Interceptors.HasConnectionInterceptor(context);
 
     [GeneratedRegex(@"search_path|(^|;)\s*(USE|SET\s+((LOCAL|SESSION)\s+)?(SCHEMA|ROLE))\s", RegexOptions.IgnoreCase)]
     private static partial Regex Switch();
