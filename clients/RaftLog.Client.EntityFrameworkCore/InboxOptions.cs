@@ -20,7 +20,7 @@ public sealed class InboxOptions
 
     /// <summary>
     /// True to save a handler's changes with <c>SaveChanges</c>, and false for <c>SaveChangesAsync</c>. By default, the
-    /// inbox uses the first only if the context or its interceptors override nothing but that method.
+    /// inbox uses the first only if the context overrides nothing but that method.
     /// </summary>
     public bool? SavesSynchronously { get; set; }
 

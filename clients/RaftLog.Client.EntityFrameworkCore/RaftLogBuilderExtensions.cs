@@ -212,13 +212,7 @@ public static class RaftLogBuilderExtensions
                 var (database, options) = (Database.Of<TContext>(root), OptionsOf<TContext, InboxOptions>(root));
                 return new DatabaseService<TransactionGuard>(database, InboxTable.Name, options.Check)
                 {
-                    PrepareAsync = async () =>
-                    {
-                        await ContextLifetime.CheckAsync<TContext>(services, root, "the inbox").ConfigureAwait(false);
-                        await database
-                            .UseAsync(context => Task.FromResult(SaveMethod.IsSynchronous(context, options)))
-                            .ConfigureAwait(false);
-                    },
+                    PrepareAsync = () => ContextLifetime.CheckAsync<TContext>(services, root, "the inbox"),
                     Registration = $"AddInbox<{name}>",
                     ModelCall = nameof(RaftLogModelBuilderExtensions.AddInboxTable),
                     Loops = [new InboxCleaner(database, options, TimeOf(builder, root)).RunAsync],

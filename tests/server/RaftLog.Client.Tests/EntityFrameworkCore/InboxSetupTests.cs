@@ -89,9 +89,9 @@ public class InboxSetupTests
     }
 
     [Theory]
-    [InlineData(null, "intercepted")]
-    [InlineData(false, "tea")]
-    public async Task The_inbox_saves_with_the_method_that_an_interceptor_has(bool? isSynchronous, string effect)
+    [InlineData(true, "intercepted")]
+    [InlineData(null, "tea")]
+    public async Task The_inbox_saves_with_the_chosen_method(bool? isSynchronous, string effect)
     {
         await using var scene = await Scene.StartAsync();
 
@@ -101,23 +101,6 @@ public class InboxSetupTests
         );
 
         Assert.Equal([effect], await scene.EffectsUntilAsync(effect));
-    }
-
-    [Fact]
-    public async Task An_override_and_an_interceptor_of_different_methods_fail_the_startup()
-    {
-        await using var scene = await Scene.StartAsync();
-
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            StartAsync(scene, b =>
-                b.AddInbox<SynchronousContext>()
-                    .Services.AddDbContext<SynchronousContext>(o =>
-                        scene.UseDatabase(o.AddInterceptors(new OnlyAsynchronous()))
-                    )
-            )
-        );
-
-        Assert.Contains("Set InboxOptions.SavesSynchronously", failure.Message, StringComparison.Ordinal);
     }
 
     /// <summary>
@@ -171,13 +154,6 @@ public class InboxSetupTests
         }
     }
 
-    internal sealed class SynchronousContext(DbContextOptions<SynchronousContext> options) : DbContext(options)
-    {
-        public override int SaveChanges() => 0;
-
-        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddInboxTable();
-    }
-
     private sealed class OnlySynchronous : SaveChangesInterceptor
     {
         public override InterceptionResult<int> SavingChanges(
@@ -189,15 +165,6 @@ public class InboxSetupTests
                 effect.Entity.Text = "intercepted";
             return result;
         }
-    }
-
-    private sealed class OnlyAsynchronous : SaveChangesInterceptor
-    {
-        public override ValueTask<InterceptionResult<int>> SavingChangesAsync(
-            DbContextEventData eventData,
-            InterceptionResult<int> result,
-            CancellationToken cancellationToken = default
-        ) => new(result);
     }
 
     private sealed class StatementCancelledException() : DbException("The server has cancelled the statement.")
