@@ -21,7 +21,8 @@ internal sealed class InboxTable(DbContext context)
     private const string OriginHeader = "raftlog-origin";
 
     /// <summary>The headers of a share group's dead letter (KIP-1191).</summary>
-    private const string QueueOffsetHeader = "__dlq.errors.offset",
+    private const string QueueTopicHeader = "__dlq.errors.topic",
+        QueueOffsetHeader = "__dlq.errors.offset",
         QueueGroupHeader = "__dlq.errors.group";
 
     /// <summary>At 5,000 locks, SQL Server locks the whole table.</summary>
@@ -129,22 +130,28 @@ internal sealed class InboxTable(DbContext context)
         return new Guid(hash.GetHashAndReset().AsSpan(0, 16), bigEndian: true);
     }
 
-    /// <summary>Names the other groups that have given a record up, each with the offset that it had there.</summary>
+    /// <summary>
+    /// Names the groups that have given a record up, each with the offset that it had there. A record from the group's
+    /// own retry topic has its original's topic again, and is no dead letter.
+    /// </summary>
     private static string FailuresOf(string group, in ConsumedRecord<byte[], byte[]> record)
     {
-        var (failures, offset) = ("", "");
+        var (failures, topic, offset) = ("", "", "");
         foreach (var (name, value) in record.Headers)
         {
-            if (name is DeadLetterHeaders.Offset or QueueOffsetHeader)
-                offset = Encoding.UTF8.GetString(value ?? []);
+            if (name is DeadLetterHeaders.Topic or QueueTopicHeader)
+                topic = TextOf(value);
+            else if (name is DeadLetterHeaders.Offset or QueueOffsetHeader)
+                offset = TextOf(value);
             else if (
                 name is DeadLetterHeaders.Group or QueueGroupHeader
-                && Encoding.UTF8.GetString(value ?? []) is var failed
-                && failed != group
+                && (TextOf(value), topic) != (group, record.Topic)
             )
-                failures += $" {failed}@{offset}";
+                failures += $" {TextOf(value)}@{offset}";
         }
 
         return failures;
+
+        static string TextOf(byte[]? value) => Encoding.UTF8.GetString(value ?? []);
     }
 }

@@ -69,7 +69,7 @@ public class InboxTests
     public async Task Each_failure_of_an_outbox_record_is_a_new_dead_letter(string prefix)
     {
         await using var scene = await Scene.StartAsync();
-        foreach (var failure in (string[])["stock@1", "shipping@1", "stock@1", "stock@7"])
+        foreach (var failure in (string[])["stock@1", "billing@1", "stock@1", "stock@7"])
         {
             var (group, offset) = (failure.Split('@')[0], failure.Split('@')[1]);
             var origin = new[]
