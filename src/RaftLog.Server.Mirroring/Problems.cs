@@ -449,8 +449,8 @@ internal static class Problems
     internal static MirrorProblem OtherDefaults { get; } =
         Warning(
             "otherDefaults",
-            "The source has other defaults for topics. The copies keep them, but a topic that is created after the promotion gets this cluster's, and can lose records sooner.",
-            "Set them under topicDefaults in every broker.yaml."
+            "The source has other broker configs. The copies keep its topic defaults, but a later topic gets this cluster's, and can lose records sooner.",
+            "Set them in every broker.yaml: group configs under groups, the two switches as autoCreateTopics and deleteTopics, and the others under topicDefaults."
         );
 
     internal static MirrorProblem PrincipalRules { get; } =

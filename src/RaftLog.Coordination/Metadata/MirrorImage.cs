@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using RaftLog.Configs;
 
 namespace RaftLog.Coordination.Metadata;
 
@@ -7,6 +8,25 @@ namespace RaftLog.Coordination.Metadata;
 /// <param name="ClusterId">The source's cluster id when the mirror was started.</param>
 public sealed record MirrorImage(string Source, string ClusterId)
 {
+    /// <summary>
+    /// The configs that decide which records are accepted and kept. They are copied even if the source's topic inherits
+    /// them, because this cluster's defaults would otherwise delete records or reject producers after the promotion.
+    /// </summary>
+    public static ImmutableArray<string> EssentialConfigs { get; } =
+    [
+        TopicConfigs.CleanupPolicy,
+        TopicConfigs.RetentionMs,
+        TopicConfigs.RetentionBytes,
+        TopicConfigs.DeleteRetentionMs,
+        TopicConfigs.MinCompactionLagMs,
+        TopicConfigs.MaxCompactionLagMs,
+        TopicConfigs.MaxMessageBytes,
+        TopicConfigs.CompressionType,
+        TopicConfigs.MessageTimestampType,
+        TopicConfigs.MessageTimestampBeforeMaxMs,
+        TopicConfigs.MessageTimestampAfterMaxMs,
+    ];
+
     /// <summary>The patterns of the topics to create. A topic stays mirrored if it no longer matches.</summary>
     public ImmutableArray<string> Topics { get; init; } = [NamePatterns.All];
 

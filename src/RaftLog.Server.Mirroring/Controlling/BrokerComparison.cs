@@ -22,13 +22,14 @@ internal sealed class BrokerComparison(SourceCluster source, MirrorServices serv
         TimestampAfterMaxMs,
     ];
 
-    private static readonly string[] TopicDefaults =
+    /// <summary>The configs that decide how later topics are created, and what clients may do.</summary>
+    private static readonly string[] Defaults =
     [
-        TopicConfigs.RetentionMs,
-        TopicConfigs.RetentionBytes,
-        TopicConfigs.CleanupPolicy,
+        .. MirrorImage.EssentialConfigs.Except([TopicConfigs.MaxMessageBytes, TopicConfigs.MessageTimestampAfterMaxMs]), // in Limits
         BrokerConfigs.NumPartitions,
         BrokerConfigs.AutoCreateTopicsEnable,
+        BrokerConfigs.DeleteTopicEnable,
+        BrokerConfigs.GroupMinSessionTimeoutMs,
     ];
 
     private static readonly string[] PrincipalRules =
@@ -65,7 +66,7 @@ internal sealed class BrokerComparison(SourceCluster source, MirrorServices serv
     /// </summary>
     internal static IEnumerable<string> FindOtherDefaults(Func<string, string?> source, Func<string, string?> own)
     {
-        foreach (var name in TopicDefaults)
+        foreach (var name in Defaults)
         {
             var (theirs, ours) = (DefaultOf(name, source), DefaultOf(name, own));
             var isHarmless = name.StartsWith("retention.", StringComparison.Ordinal)

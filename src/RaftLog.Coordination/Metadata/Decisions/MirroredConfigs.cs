@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
@@ -7,25 +6,6 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 /// <summary>Selects the configs that a mirrored topic takes from its source.</summary>
 internal sealed class MirroredConfigs(MetadataImage image, ConfigLookup lookup)
 {
-    /// <summary>
-    /// The configs that decide which records are accepted and kept. They are copied even if the source's topic inherits
-    /// them, because this cluster's defaults would otherwise delete records or reject producers after the promotion.
-    /// </summary>
-    private static readonly string[] Essential =
-    [
-        TopicConfigs.CleanupPolicy,
-        TopicConfigs.RetentionMs,
-        TopicConfigs.RetentionBytes,
-        TopicConfigs.DeleteRetentionMs,
-        TopicConfigs.MinCompactionLagMs,
-        TopicConfigs.MaxCompactionLagMs,
-        TopicConfigs.MaxMessageBytes,
-        TopicConfigs.CompressionType,
-        TopicConfigs.MessageTimestampType,
-        TopicConfigs.MessageTimestampBeforeMaxMs,
-        TopicConfigs.MessageTimestampAfterMaxMs,
-    ];
-
     private readonly ImmutableSortedDictionary<string, string> _defaults = RestoreDecisions.DefaultsOf(lookup, image);
 
     /// <summary>Returns the changes that make a topic's configs follow the source, and the rejected configs.</summary>
@@ -59,5 +39,6 @@ internal sealed class MirroredConfigs(MetadataImage image, ConfigLookup lookup)
     private bool IsCopied(SourceConfig config) =>
         config.IsOverride
             ? MirrorImage.FollowsConfig(config.Name)
-            : Essential.Contains(config.Name) && config.Value != _defaults.GetValueOrDefault(config.Name);
+            : MirrorImage.EssentialConfigs.Contains(config.Name)
+                && config.Value != _defaults.GetValueOrDefault(config.Name);
 }

@@ -40,6 +40,8 @@ public class BrokerComparisonTests
     [InlineData("log.retention.minutes", "10080", null)]
     [InlineData("log.retention.ms", "1000", null)]
     [InlineData("log.cleanup.policy", "compact", "cleanup.policy=compact")]
+    [InlineData("log.message.timestamp.type", "LogAppendTime", "message.timestamp.type=LogAppendTime")]
+    [InlineData("delete.topic.enable", "false", "delete.topic.enable=false")]
     [InlineData("num.partitions", "12", "num.partitions=12")]
     public void A_default_is_named_if_a_later_topic_would_fare_worse_here(string name, string value, string? expected)
     {
