@@ -99,7 +99,7 @@ internal static class Problems
         Transient(
             "belowMinIsr",
             "The partition is below its min.insync.replicas at the source, so records that were written with acks=1 may not be readable yet.",
-            "Start the source's missing brokers, or lower that config there."
+            "Start the source's missing brokers. Lowering that config does not make those records readable."
         );
 
     internal static MirrorProblem OpenTransaction { get; } =
