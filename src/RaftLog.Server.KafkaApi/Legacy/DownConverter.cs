@@ -77,7 +77,9 @@ internal sealed class DownConverter(byte magic, int requestedBytesMax)
             // A partition's first message may exceed the limit that its compressed batch has met.
             var written = partition.Messages.WrittenCount;
             var room = Math.Min(_bytesMax - Bytes, written == 0 ? long.MaxValue : (long)partition.BytesMax - written);
-            if (message.Bytes > room && !(Bytes == 0 && _mayExceedLimits))
+
+            // The next fetch starts behind the last offset, so the records that share it must come along.
+            if (message.Bytes > room && offset >= partition.Position && !(Bytes == 0 && _mayExceedLimits))
                 return null;
             message.WriteTo(partition.Messages, offset);
             Bytes += message.Bytes;

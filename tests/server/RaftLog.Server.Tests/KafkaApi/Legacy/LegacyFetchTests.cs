@@ -51,6 +51,24 @@ public sealed class LegacyFetchTests(SharedBroker shared) : IClassFixture<Shared
     }
 
     [Fact]
+    public void Mirrored_records_that_share_an_offset_arrive_together_beyond_the_limit()
+    {
+        const int FirstRecord = 61,
+            OffsetDelta = 3;
+        var batch = Batches.Of("a", "b").ToArray();
+        batch[FirstRecord + 1 + (batch[FirstRecord] / 2) + OffsetDelta] = 0;
+        var (converter, partition) = (new DownConverter(magic: 1, 10), new FetchedMessages(new(_topic, 0), 0, 10));
+        converter.LimitTo(10, mayExceedLimits: true);
+
+        converter.Convert(batch, partition);
+
+        Assert.Equal(
+            ["0:a", "0:b"],
+            new FetchResponse.PartitionData { Records = partition.Messages.WrittenMemory }.Messages()
+        );
+    }
+
+    [Fact]
     public async Task A_fetch_passes_markers_that_fill_its_limit()
     {
         using var client = await ConnectAsync();
