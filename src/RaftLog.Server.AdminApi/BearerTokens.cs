@@ -46,6 +46,8 @@ internal sealed class BearerTokens : IDisposable
             verdicts.Add(await validator.AuthenticateAsync(token));
 
         // Under another name, or with other groups, a user would escape its deny ACLs.
+        if (verdicts.Exists(static each => each.MayHideGroups))
+            return verdicts.Find(static each => each.MayHideGroups);
         if (verdicts.FindAll(static each => each.User is not null) is [var first, .. var others])
             return others.TrueForAll(each => each.User == first.User && each.Groups.SequenceEqual(first.Groups))
                 ? first

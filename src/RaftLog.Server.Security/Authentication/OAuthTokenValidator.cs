@@ -107,9 +107,9 @@ internal sealed class OAuthTokenValidator : IDisposable
         }
 
         if (known.Count == 0)
-            return Postpone("the issuer's signing keys (JWKS) are not loaded yet");
+            return Postpone(token, "the issuer's signing keys (JWKS) are not loaded yet");
         if (!areKeysFresh && MayHaveNewKey(result, token))
-            return Postpone("its token names a signing key that this broker has not loaded yet");
+            return Postpone(token, "its token names a signing key that this broker has not loaded yet");
         if (!result.IsValid)
             return Reject(HasUnknownAlgorithm(token) ? AlgorithmProblem : ProblemOf(result.Exception, token));
         var read = (JsonWebToken)result.SecurityToken;
@@ -125,13 +125,33 @@ internal sealed class OAuthTokenValidator : IDisposable
         var (groups, problem) = _groupsClaim?.Read(read, name) ?? ([], null);
         var left = read.ValidTo - DateTime.UtcNow;
         return problem is not null
-            ? Reject(problem)
+            ? Reject(problem) with
+            {
+                MayHideGroups = true,
+            }
             : new(name, left > ShortestLifetime ? left : ShortestLifetime, "") { Groups = groups };
     }
 
     private static TokenVerdict Reject(string problem) => new(null, TimeSpan.Zero, problem);
 
-    private static TokenVerdict Postpone(string problem) => Reject(problem) with { IsPostponed = true };
+    private static string? IssuerOf(string token)
+    {
+        try
+        {
+            return new JsonWebToken(token).Issuer;
+        }
+        catch (Exception e) when (e is ArgumentException or FormatException)
+        {
+            return null;
+        }
+    }
+
+    private TokenVerdict Postpone(string token, string problem) =>
+        Reject(problem) with
+        {
+            IsPostponed = true,
+            MayHideGroups = _groupsClaim is not null && IssuerOf(token) == _options.Issuer,
+        };
 
     /// <summary>True if the token claims to be the issuer's, and names a key that a rotation may have added.</summary>
     private bool MayHaveNewKey(TokenValidationResult result, string token) =>
@@ -214,4 +234,7 @@ internal readonly record struct TokenVerdict(string? User, TimeSpan Lifetime, st
     /// which Java's client treats as fatal.
     /// </summary>
     internal bool IsPostponed { get; init; }
+
+    /// <summary>True if the token may be valid, and have groups that this validator could not read.</summary>
+    internal bool MayHideGroups { get; init; }
 }

@@ -67,26 +67,7 @@ public sealed class GroupAclTests : IAsyncDisposable
     [Fact]
     public async Task The_admin_API_rejects_a_user_whom_two_listeners_name_differently()
     {
-        await _broker.StartAsync(options =>
-        {
-            options.Admin.OAuth = new();
-            foreach (var claim in (string[])["sub", "email"])
-            {
-                var listener = new ListenerOptions
-                {
-                    Name = claim,
-                    Port = 0,
-                    Security = ListenerSecurity.SaslPlaintext,
-                };
-                listener.Sasl = new()
-                {
-                    Mechanisms = [ListenerSaslMechanism.OAuthBearer],
-                    OAuth = OidcBroker.Trusting(_broker.Issuer),
-                };
-                (listener.Sasl.OAuth.NameClaim, listener.Sasl.OAuth.GroupsClaim) = (claim, "groups");
-                options.Listeners.Add(listener);
-            }
-        });
+        await StartListenersAsync(("sub", "groups"), ("email", "groups"));
 
         Assert.Equal(
             (HttpStatusCode.OK, HttpStatusCode.Unauthorized),
@@ -98,6 +79,17 @@ public sealed class GroupAclTests : IAsyncDisposable
             var token = _broker.Issuer.TokenFor("root", more: $",\"email\":\"{email}\"");
             return (await _broker.WithToken(token).SendAsync("topics")).Status;
         }
+    }
+
+    [Fact]
+    public async Task The_admin_API_rejects_a_token_whose_groups_one_listener_cannot_read()
+    {
+        await StartListenersAsync(("sub", "roles"), ("sub", "groups"));
+        var token = _broker.Issuer.TokenFor("root", more: """  ,"_claim_names":{"groups":"src1"}""");
+
+        var reply = await _broker.WithToken(token).SendAsync("topics");
+
+        Assert.Equal(HttpStatusCode.Unauthorized, reply.Status);
     }
 
     [Fact]
@@ -169,6 +161,28 @@ public sealed class GroupAclTests : IAsyncDisposable
         Assert.Equal(envelope, bytes.Span[0]);
         Assert.Equal(groups, ForwardedRequest.Read(bytes).Client.Groups);
     }
+
+    private Task StartListenersAsync(params (string Name, string Groups)[] claims) =>
+        _broker.StartAsync(options =>
+        {
+            options.Admin.OAuth = new();
+            foreach (var (name, groups) in claims)
+            {
+                var listener = new ListenerOptions
+                {
+                    Name = $"{name}-{groups}",
+                    Port = 0,
+                    Security = ListenerSecurity.SaslPlaintext,
+                };
+                listener.Sasl = new()
+                {
+                    Mechanisms = [ListenerSaslMechanism.OAuthBearer],
+                    OAuth = OidcBroker.Trusting(_broker.Issuer),
+                };
+                (listener.Sasl.OAuth.NameClaim, listener.Sasl.OAuth.GroupsClaim) = (name, groups);
+                options.Listeners.Add(listener);
+            }
+        });
 
     private async Task StartAsync(string claim = "groups")
     {
