@@ -1,14 +1,15 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Server.Security.Kerberos;
 
 /// <summary>The administrator's name, which no ticket may map to, because it bypasses all ACLs. Thread-safe.</summary>
 /// <param name="name">The name.</param>
-/// <param name="isEnforced">False in observe mode, which only logs the first such ticket.</param>
+/// <param name="isEnforced">False in observe mode, which logs each such principal once.</param>
 /// <param name="logger">Gets that warning.</param>
 internal sealed partial class ReservedUser(string name, bool isEnforced, ILogger logger)
 {
-    private bool _hasWarned;
+    private readonly ConcurrentDictionary<string, bool> _warned = new();
 
     /// <summary>Returns the reason to reject a client, or null.</summary>
     internal string? Check(string user, string principal)
@@ -19,7 +20,7 @@ internal sealed partial class ReservedUser(string name, bool isEnforced, ILogger
             $"{principal} maps to the name of security.administrator, which bypasses all ACLs; rename the administrator, or add the name to security.superUsers";
         if (isEnforced)
             return reason;
-        if (!Interlocked.Exchange(ref _hasWarned, true))
+        if (_warned.TryAdd(principal, true))
             WouldReject(logger, reason);
         return null;
     }
@@ -27,7 +28,7 @@ internal sealed partial class ReservedUser(string name, bool isEnforced, ILogger
     [LoggerMessage(
         5106,
         LogLevel.Warning,
-        "Kerberos client would be rejected with security.authorizer: acl, because {Reason}"
+        "Missing ACL: a Kerberos client would be rejected with security.authorizer: acl, because {Reason}"
     )]
     private static partial void WouldReject(ILogger logger, string reason);
 }
