@@ -62,7 +62,21 @@ internal sealed class AclCheck : Verb
                 "To add ACLs: raftlog acl add --help"
             );
 
+        // A request for all operations or names is denied if one of them is.
         StandardAcl? Decide(StandardAcl request, string host) =>
+            acls.Where(each => each.Permission == AclPermission.Deny && each.Resource == request.Resource)
+                .Select(denial =>
+                    request with
+                    {
+                        Operation = request.Operation == AclOperation.All ? denial.Operation : request.Operation,
+                        Name = request.Name == "*" ? denial.Name : request.Name,
+                    }
+                )
+                .Select(part => DecideOne(part, host))
+                .FirstOrDefault(static each => each?.Permission == AclPermission.Deny)
+            ?? DecideOne(request, host);
+
+        StandardAcl? DecideOne(StandardAcl request, string host) =>
             new AclEvaluator(
                 acls,
                 user,

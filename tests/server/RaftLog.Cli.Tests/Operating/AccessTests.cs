@@ -60,6 +60,18 @@ public class AccessTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Check_denies_all_operations_if_one_is_denied()
+    {
+        var scene = new CliScenario(live);
+        await scene.DoAsync("acl add --user alice --operation all --topic orders");
+        await scene.DoAsync("acl add --user alice --operation read --topic orders --deny --yes");
+
+        var denied = await scene.RunAsync("acl check --user alice --operation all --topic orders");
+
+        Assert.Contains(" denied ", denied.Expect(ExitCode.Failed).Rows[1], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_first_wildcard_ACL_of_an_open_cluster_warns()
     {
         await using var open = await LiveCluster.StartAsync(1, allowsEveryoneIfNoAcl: true);
