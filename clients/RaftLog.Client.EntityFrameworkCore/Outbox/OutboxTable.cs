@@ -276,6 +276,7 @@ internal sealed class OutboxTable(DbContext context)
     private IQueryable<OutboxRecord> Select(IQueryable<Row> rows, int bytesMax)
     {
         var all = Rows;
+        var isMySql = context.IsMySql();
         return rows.Select(row => new OutboxRecord
         {
             Sequence = Property<long>(row, Sequence),
@@ -291,9 +292,11 @@ internal sealed class OutboxTable(DbContext context)
             TimestampMs = Property<long?>(row, TimestampMs),
             Error = Property<string?>(row, Error),
 
-            // The order forces the index. For EXISTS, PostgreSQL scans the table if most rows have the same value.
-            IsKeyHeld =
-                all.Select(other => Property<long>(other, Hold))
+            // For EXISTS, PostgreSQL scans the table if most rows have the same value, so the order forces the index.
+            // For that form, MariaDB scans the whole index for each row.
+            IsKeyHeld = isMySql
+                ? all.Any(other => Property<long>(other, Hold) == Property<long>(row, KeyHash))
+                : all.Select(other => Property<long>(other, Hold))
                     .Where(hold => hold >= Property<long>(row, KeyHash))
                     .OrderBy(hold => hold)
                     .FirstOrDefault() == Property<long>(row, KeyHash),

@@ -104,6 +104,32 @@ public class OutboxTests
     }
 
     [Fact]
+    public async Task A_backlog_is_not_scanned_for_each_of_its_rows()
+    {
+        Assert.SkipUnless(Scene.IsMySql, "Only MySQL counts its index reads.");
+        const int Rows = 5000;
+        await using var scene = await Scene.StartAsync();
+        var writer = await scene.StartInstanceAsync(static o => o.RunsRelay = false);
+        await Scene.SaveAsync(writer, "orders", Enumerable.Range(0, Rows).Select(static i => $"k{i}:v"));
+        var before = await CountIndexReadsAsync();
+
+        await scene.StartInstanceAsync();
+
+        Assert.Equal(Rows, (await scene.ReadAsync("orders")).Count);
+        Assert.InRange(await CountIndexReadsAsync() - before, 0, Rows * 1000);
+
+        async Task<long> CountIndexReadsAsync()
+        {
+            await using var shop = scene.OpenShop();
+            return await shop
+                .Database.SqlQueryRaw<long>(
+                    "SELECT CAST(VARIABLE_VALUE AS SIGNED) AS Value FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME = 'HANDLER_READ_NEXT'"
+                )
+                .SingleAsync(Ct);
+        }
+    }
+
+    [Fact]
     public async Task A_transaction_that_commits_late_is_not_passed_over()
     {
         Assert.SkipUnless(
