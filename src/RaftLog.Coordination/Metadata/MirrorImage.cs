@@ -17,6 +17,8 @@ public sealed record MirrorImage(string Source, string ClusterId)
         TopicConfigs.CleanupPolicy,
         TopicConfigs.RetentionMs,
         TopicConfigs.RetentionBytes,
+        TopicConfigs.SegmentBytes,
+        TopicConfigs.SegmentMs,
         TopicConfigs.DeleteRetentionMs,
         TopicConfigs.MinCompactionLagMs,
         TopicConfigs.MaxCompactionLagMs,

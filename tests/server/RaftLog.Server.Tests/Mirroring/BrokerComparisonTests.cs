@@ -42,6 +42,7 @@ public class BrokerComparisonTests
     [InlineData("log.cleanup.policy", "compact", "cleanup.policy=compact")]
     [InlineData("log.message.timestamp.type", "LogAppendTime", "message.timestamp.type=LogAppendTime")]
     [InlineData("delete.topic.enable", "false", "delete.topic.enable=false")]
+    [InlineData("log.roll.hours", "1", "segment.ms=3600000")]
     [InlineData("num.partitions", "12", "num.partitions=12")]
     public void A_default_is_named_if_a_later_topic_would_fare_worse_here(string name, string value, string? expected)
     {
