@@ -24,7 +24,7 @@ internal sealed class RetentionCheck(
     ILogger logger
 )
 {
-    /// <summary>The interval while a disk lacks space, so that a lower retention or the end of a pause frees it.</summary>
+    /// <summary>The interval while a disk lacks space, so that retention frees it promptly.</summary>
     private static readonly TimeSpan FullDiskInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The interval between saves of the running timers, and the least uptime before a check.</summary>

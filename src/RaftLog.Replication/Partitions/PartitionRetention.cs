@@ -26,7 +26,7 @@ internal sealed class PartitionRetention(
     ILogger logger
 )
 {
-    /// <summary>The time for which the log may grow after a recovery, while groups replay its expired records.</summary>
+    /// <summary>The time for which the log may grow while groups replay its expired records.</summary>
     private const long ReplayMsMax = 3_600_000;
 
     private readonly PartitionLog _log = log.Store;
@@ -54,8 +54,8 @@ internal sealed class PartitionRetention(
     }
 
     /// <summary>
-    /// Pauses retention after a recovery, which can rewind groups into expired records (ADR 0044). The pause lasts until
-    /// a closed segment with newer records has expired too, or is an hour old. That bounds the log's growth.
+    /// Pauses retention after a recovery, which can rewind groups into expired records (ADR 0044). The pause ends when
+    /// a closed segment with newer timestamps has expired too, or is an hour old.
     /// </summary>
     private Offset LimitAfterRecovery(Offset expiredEnd, long nowMs)
     {
