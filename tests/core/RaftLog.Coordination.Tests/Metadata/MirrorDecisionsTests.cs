@@ -48,6 +48,7 @@ public class MirrorDecisionsTests
                     new("retention.ms", "-1", IsOverride: false),
                     new("cleanup.policy", "delete", IsOverride: false),
                     new("segment.ms", "5000", IsOverride: false),
+                    new("index.interval.bytes", "5000", IsOverride: false),
                     new("segment.bytes", "2000000", IsOverride: true),
                     new("remote.storage.enable", "true", IsOverride: true),
                     new("confluent.tier.enable", "true", IsOverride: true),
@@ -55,7 +56,7 @@ public class MirrorDecisionsTests
             }
         );
 
-        Assert.Equal(["retention.ms", "segment.bytes"], _controller.Topic("orders").Configs.Keys);
+        Assert.Equal(["retention.ms", "segment.bytes", "segment.ms"], _controller.Topic("orders").Configs.Keys);
         Assert.Equal("confluent.tier.enable", Assert.Single(result.RejectedConfigs).Config.Name);
     }
 
