@@ -230,8 +230,11 @@ public sealed class Partition : IReplicaListener
     /// <param name="acks">The required acknowledgement level.</param>
     /// <param name="observer">Receives the outcome once. May be null only for <see cref="AckLevel.None"/>.</param>
     /// <param name="slot">Handed back to the observer.</param>
-    public void Produce(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot) =>
+    public void Produce(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot)
+    {
+        _retention.Pause.NoteWrite();
         _produces.Post(batch, acks, observer, slot);
+    }
 
     /// <summary>
     /// Ends a producer's transaction in this partition, in order with <see cref="Produce"/>. Idempotent.

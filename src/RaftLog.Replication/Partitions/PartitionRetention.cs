@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.Configs;
 using RaftLog.Primitives;
 using RaftLog.Replication.Reading;
 using RaftLog.Replication.Replicas;
@@ -26,12 +25,11 @@ internal sealed class PartitionRetention(
     ILogger logger
 )
 {
-    /// <summary>The time for which the log may grow while groups replay its expired records.</summary>
-    private const long ReplayMsMax = 3_600_000;
-
     private readonly PartitionLog _log = log.Store;
     private LogIndex _warnedOfFuture;
     private long? _loggedRecoveryMs;
+
+    internal RetentionPause Pause { get; } = new();
 
     private bool IsOutOfSpace => log.Health == ReplicaHealth.DiskFull || log.LacksSpaceToCommit;
 
@@ -53,33 +51,24 @@ internal sealed class PartitionRetention(
         return trims.Begin(newStart, reason);
     }
 
-    /// <summary>
-    /// Pauses retention after a recovery, which can rewind groups into expired records (ADR 0044). The pause ends when
-    /// a closed segment with newer timestamps has expired too, or is an hour old.
-    /// </summary>
+    /// <summary>Applies the pause after a recovery, unless a replica's disk is low on space.</summary>
     private Offset LimitAfterRecovery(Offset expiredEnd, long nowMs)
     {
         var settings = partition.Settings;
-        if (settings.RecoveredAtMs is not { } atMs || IsOutOfSpace || log.WorstSpaceLevel != SpaceLevel.Sufficient)
+        if (settings.RecoveredAtMs is null)
             return expiredEnd;
-
-        // A recovery far in the future comes from a wrong clock.
-        if (Math.Abs(nowMs - atMs) >= TopicSettings.RetentionPauseMsMax)
-            return expiredEnd;
-        var oldEnd = Offset.Max(expiredEnd, EndOlderThan(ReplayMsMax));
-        if (Offset.Min(oldEnd, _log.SegmentBoundaries[^1].BaseOffset) > EndOlderThan(Math.Max(0, nowMs - atMs)))
+        var excessEnd = ExpiredEnd(settings with { RetentionMs = -1 }, nowMs);
+        var isPaused = Pause.Check(settings, _log.EndOffset, excessEnd, nowMs);
+        if (!isPaused || IsOutOfSpace || log.WorstSpaceLevel != SpaceLevel.Sufficient)
             return expiredEnd;
         var start = state.FirstReadable(_log.FirstOffset);
-        if (start < expiredEnd && _loggedRecoveryMs != atMs)
+        if (start < expiredEnd && _loggedRecoveryMs != settings.RecoveredAtMs)
         {
-            _loggedRecoveryMs = atMs;
+            _loggedRecoveryMs = settings.RecoveredAtMs;
             Log.RetentionPaused(logger, partition.Name, expiredEnd);
         }
 
         return start;
-
-        Offset EndOlderThan(long ageMs) =>
-            ExpiredEnd(settings with { RetentionMs = ageMs, RetentionBytes = -1 }, nowMs);
     }
 
     private Offset ExpiredEnd(PartitionSettings settings, long nowMs)

@@ -36,46 +36,49 @@ public class RetentionTests
         Assert.Equal((5, 7), (partition.Status.LogStartOffset.Value, partition.Status.HighWatermark.Value));
     }
 
-    /// <summary>Each record has its own segment, and the first is from before the recovery.</summary>
     [Theory]
-    [InlineData(23 * 60, 10, new int[0], 0)]
-    [InlineData(25 * 60, 10, new int[0], 1)]
-    [InlineData(-25 * 60, 10, new int[0], 1)]
-    [InlineData(600, 10, new[] { 599 }, 0)] // only the active segment is newer, as with the recovery's own markers
-    [InlineData(600, 10, new[] { 8, 1 }, 0)]
-    [InlineData(600, 10, new[] { 12, 1 }, 2)]
-    [InlineData(600, 120, new[] { 50, 1 }, 0)]
-    [InlineData(600, 120, new[] { 70, 1 }, 1)]
-    public void After_a_recovery_retention_pauses_until_a_newer_segment_has_expired_or_is_an_hour_old(
+    [InlineData(0, 10, 23 * 60, 0, 0)]
+    [InlineData(0, 10, 25 * 60, 0, 1)]
+    [InlineData(-25 * 60, 10, 0, 0, 1)]
+    [InlineData(0, 10, 600, 9, 0)]
+    [InlineData(0, 10, 600, 11, 2)]
+    [InlineData(0, 120, 600, 59, 0)]
+    [InlineData(0, 120, 600, 61, 2)]
+    public void After_a_recovery_retention_pauses_until_producers_have_written_for_its_time_or_an_hour(
         int minutesSinceRecovery,
         int retentionMinutes,
-        int[] minutesSinceRecords,
+        int idleMinutes,
+        int writingMinutes,
         long start
     )
     {
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
+        var recoveredAtMs = Ago(broker, TimeSpan.FromMinutes(minutesSinceRecovery));
         var partition = broker.Open(
             AWeek with
             {
                 RetentionMs = retentionMinutes * 60_000L,
-                SegmentMs = 1000,
-                RecoveredAtMs = Ago(broker, TimeSpan.FromMinutes(minutesSinceRecovery)),
+                RecoveredAtMs = recoveredAtMs,
             }
         );
         Produce(broker, partition, Ago(broker, Day * 30));
-        foreach (var minutes in minutesSinceRecords)
-            Produce(broker, partition, Ago(broker, TimeSpan.FromMinutes(minutes)));
+        Enforce(broker);
+        broker.Time.Advance(TimeSpan.FromMinutes(idleMinutes));
+        if (writingMinutes > 0)
+            Produce(broker, partition, Ago(broker, Day * 20));
 
+        Enforce(broker);
+        broker.Time.Advance(TimeSpan.FromMinutes(writingMinutes));
         Enforce(broker);
 
         Assert.Equal(start, partition.Status.LogStartOffset.Value);
     }
 
     [Fact]
-    public void After_a_recovery_a_log_exceeds_its_size_limit_until_the_newer_records_do()
+    public void After_a_recovery_a_log_exceeds_its_size_limit_until_the_new_records_do_whatever_their_timestamps()
     {
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
-        var recoveredAtMs = Ago(broker, TimeSpan.FromMinutes(50));
+        var recoveredAtMs = Ago(broker, TimeSpan.Zero);
         var partition = broker.Open(
             AWeek with
             {

@@ -213,13 +213,9 @@ public sealed class RestoreLossTests : RecoveryScenario
 
                 await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(16));
                 Assert.Single(await ReadAsync());
-                for (var segments = 0; segments < 2; segments++)
-                {
-                    await Cluster.ProduceAsync(Output.Topic);
-                    await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(8));
-                }
-
-                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(8));
+                await Cluster.ProduceAsync(Output.Topic);
+                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(21));
+                Assert.Empty(await ReadAsync());
                 Assert.Equal(2, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
             },
             durationMax: TimeSpan.FromHours(2)
