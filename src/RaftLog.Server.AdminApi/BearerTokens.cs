@@ -38,7 +38,7 @@ internal sealed class BearerTokens : IDisposable
         return shared.Count == 0 ? null : new BearerTokens(shared, owned: null);
     }
 
-    /// <summary>Returns the verdict of the validators that accept the token, or else the reasons of all.</summary>
+    /// <summary>Accepts a token only if the validators agree on its user and groups, and can read its groups.</summary>
     internal async Task<TokenVerdict> AuthenticateAsync(string token)
     {
         List<TokenVerdict> verdicts = [];

@@ -125,7 +125,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         context.Decision.Respond(caller.Handle, response);
     }
 
-    /// <summary>An offset whose move is not stored yet counts too, and so does a commit during the pause.</summary>
+    /// <summary>Includes an offset whose move is not stored yet, and a commit within a day of a recovery.</summary>
     internal bool IsRecovered(string groupId, string topic, int partition) =>
         context.Offsets.Find(groupId, topic, partition) is { } stored
         && (

@@ -78,7 +78,7 @@ internal sealed class DownConverter(byte magic, int requestedBytesMax)
             var written = partition.Messages.WrittenCount;
             var room = Math.Min(_bytesMax - Bytes, written == 0 ? long.MaxValue : (long)partition.BytesMax - written);
 
-            // The next fetch starts behind the last offset, so the records that share it must come along.
+            // The next fetch starts after the last offset, so one response must have all records of that offset.
             if (message.Bytes > room && offset >= partition.Position && !(Bytes == 0 && _mayExceedLimits))
                 return null;
             message.WriteTo(partition.Messages, offset);

@@ -61,8 +61,8 @@ internal sealed class BrokerComparison(SourceCluster source, MirrorServices serv
         select lowest is null ? name : $"{name} before v{lowest}";
 
     /// <summary>
-    /// Names the source's defaults that differ here, where a later topic would lose records sooner or be created
-    /// differently. A mirrored topic takes them along, which hides the difference.
+    /// Lists the source's configs that differ here, except for a retention that is longer here. A mirrored topic
+    /// inherits the source's defaults, which hides the difference.
     /// </summary>
     internal static IEnumerable<string> FindOtherDefaults(Func<string, string?> source, Func<string, string?> own)
     {
