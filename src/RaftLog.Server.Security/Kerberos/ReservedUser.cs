@@ -6,8 +6,9 @@ namespace RaftLog.Server.Security.Kerberos;
 /// <summary>The administrator's name, which no ticket may map to, because it bypasses all ACLs. Thread-safe.</summary>
 /// <param name="name">The name.</param>
 /// <param name="isEnforced">False in observe mode, which logs each such principal once.</param>
-/// <param name="logger">Gets that warning.</param>
-internal sealed partial class ReservedUser(string name, bool isEnforced, ILogger logger)
+/// <param name="onObserved">Counts each client that only observe mode accepts.</param>
+/// <param name="logger">Gets the warning.</param>
+internal sealed partial class ReservedUser(string name, bool isEnforced, Action onObserved, ILogger logger)
 {
     private readonly ConcurrentDictionary<string, bool> _warned = new();
 
@@ -20,6 +21,7 @@ internal sealed partial class ReservedUser(string name, bool isEnforced, ILogger
             $"{principal} maps to the name of security.administrator, which bypasses all ACLs; rename the administrator, or add the name to security.superUsers";
         if (isEnforced)
             return reason;
+        onObserved();
         if (_warned.TryAdd(principal, true))
             WouldReject(logger, reason);
         return null;

@@ -92,7 +92,7 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
         );
         _peerAddress?.EndPoint.Slots = limits.PeerConnections.CreateSlots("peers", metrics.Resources, logger);
         _peerAddress?.EndPoint.IsPolled = SocketTransport.AllowsInlineCompletions;
-        var reserved = ReservedUserOf(options.Security, logger);
+        var reserved = ReservedUserOf(options.Security, metrics.Access, logger);
         _sasl = [.. options.Listeners.Select((each, i) => SaslListenerSettings.Of(each, i, reserved, time, logger))];
         foreach (var listener in options.Listeners)
             _tls.Add(ListenerTls.Open(listener, _tls.Count, metrics.Certificates.Expire, time, logger));
@@ -214,9 +214,9 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
     private IEnumerable<IDisposable?> Owned() =>
         [.. _tls, .. _sasl.Select(static rules => rules?.Tokens), _access.BearerTokens];
 
-    private static ReservedUser? ReservedUserOf(SecurityOptions security, ILogger logger) =>
+    private static ReservedUser? ReservedUserOf(SecurityOptions security, AccessMetrics metrics, ILogger logger) =>
         AuthorizationChecks.PasswordOnlyUserOf(security) is { } name
-            ? new(name, security.Authorizer == AuthorizerKind.Acl, logger)
+            ? new(name, security.Authorizer == AuthorizerKind.Acl, () => metrics.Missing("All", "Cluster"), logger)
             : null;
 
     /// <summary>Advertises the bound IP address instead of localhost, which not every client can resolve.</summary>

@@ -113,9 +113,10 @@ is_no_administrator() { sign_in admin/laptop && rejects 'maps to the name of sec
 check "a principal with the administrator's name is rejected" is_no_administrator
 is_observed() {
   authorizer=observe start_kerberos broker && raftlog topic list &&
-    soon grep -q 'would be rejected .* maps to the name of security.administrator' "$work/broker.log"
+    soon grep -q 'would be rejected .* maps to the name of security.administrator' "$work/broker.log" &&
+    curl -sf "$admin_url/metrics" | grep '^raftlog_kafka_missing_permissions_total.*operation="All"'
 }
-check "observe mode accepts that principal, and warns" is_observed
+check "observe mode accepts that principal, and reports it" is_observed
 require "the broker starts" start_kerberos broker
 check "a missing ticket is named as the cause" rejects 'no Kerberos ticket' env KRB5CCNAME="$work/none" "$cli" topic list -b "$bootstrap" --sasl-mechanism GSSAPI
 
