@@ -235,7 +235,7 @@ public sealed class BrokerServer : IAsyncDisposable
             await node.ConnectAsync(cancellationToken);
             var unbound = await endpointsTask;
             node.ListenersWithoutKeys = unbound.ListenersWithoutKeys;
-            node.UnusableKeytabs = unbound.UnusableKeytabs;
+            node.KerberosProblems = unbound.KerberosProblems;
             var endpoints = await unbound.BindAsync(node.Network, cancellationToken);
             node.Limits.Report(node.Logger);
             try

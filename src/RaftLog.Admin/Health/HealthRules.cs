@@ -236,7 +236,7 @@ internal static class HealthRules
                 Severity.Error,
                 ProblemCodes.Keytab,
                 $"Kerberos authentication fails on broker {id}: {check.Detail}.",
-                "Restore the file, and list its keys with 'klist -k'. The broker needs no restart.",
+                "Restore the keytab, whose keys 'klist -k' lists, or make the cache's folder writable. The broker needs no restart.",
                 id
             ),
             { Name: "metadata" } => new(

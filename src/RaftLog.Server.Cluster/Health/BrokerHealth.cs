@@ -70,7 +70,7 @@ internal sealed class BrokerHealth : IBrokerHealth, IRestartPermission
             Clock(node, member),
             .. ShareGroups(node),
             .. node.ExpiredCertificates is [_, ..] expired ? (HealthCheck[])[Certificates(expired)] : [],
-            .. node.UnusableKeytabs() is [_, ..] keytabs ? (HealthCheck[])[Keytabs(keytabs)] : [],
+            .. node.KerberosProblems() is [_, ..] kerberos ? (HealthCheck[])[Kerberos(kerberos)] : [],
         ];
     }
 
@@ -169,14 +169,9 @@ internal sealed class BrokerHealth : IBrokerHealth, IRestartPermission
     private static HealthCheck Certificates(List<string> expired) =>
         new("certificates", false, $"the certificate in {Phrases.List(expired)} has expired", IsRequired: false);
 
-    /// <summary>Open connections and other mechanisms need no keytab, so it does not affect readiness.</summary>
-    private static HealthCheck Keytabs(List<string> files) =>
-        new(
-            "keytabs",
-            false,
-            $"the keytab {Phrases.List(files)} has no readable key of its service",
-            IsRequired: false
-        );
+    /// <summary>Open connections and other mechanisms need no Kerberos, so it does not affect readiness.</summary>
+    private static HealthCheck Kerberos(List<string> problems) =>
+        new("keytabs", false, string.Join("; ", problems), IsRequired: false);
 
     private static HealthCheck Clock(BrokerNode node, ClusterMember member)
     {

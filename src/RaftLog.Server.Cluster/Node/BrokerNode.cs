@@ -114,8 +114,8 @@ internal sealed class BrokerNode
     /// <summary>Returns the listeners that offer OAUTHBEARER, but have no signing keys. Set at startup.</summary>
     internal Func<List<string>> ListenersWithoutKeys { get; set; } = static () => [];
 
-    /// <summary>Returns the keytabs that have no readable key of their service. Set at startup.</summary>
-    internal Func<List<string>> UnusableKeytabs { get; set; } = static () => [];
+    /// <summary>Returns the reasons why Kerberos authentication fails. Set at startup.</summary>
+    internal Func<List<string>> KerberosProblems { get; set; } = static () => [];
 
     /// <inheritdoc cref="NodeDependencies.OwnsProcess"/>
     internal bool OwnsProcess { get; }

@@ -29,6 +29,12 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
         }
     }
 
+    /// <summary>Returns the reason why every new client would now fail, or null.</summary>
+    internal string? FindProblem() =>
+        !HasKey() ? $"the keytab {Keytab} has no readable key of its service"
+        : FindUnwritableReplayCache() is { } folder ? $"the replay cache in {folder} cannot be written"
+        : null;
+
     /// <param name="options">The validated options.</param>
     /// <param name="section">The options' configuration section.</param>
     /// <exception cref="BrokerStartException">The library is missing, or the keytab is unusable.</exception>
@@ -39,7 +45,10 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
         try
         {
             RequireKey(keytab, options.ServiceName);
-            RequireReplayCache(section);
+            if (FindUnwritableReplayCache() is { } folder)
+                throw new BrokerStartException(
+                    $"{section}: Kerberos cannot write its replay cache in {folder}. Set the variable KRB5RCACHEDIR to a writable folder."
+                );
             return new(keytab, options.ServiceName, new(options.PrincipalRules)) { Realm = DefaultRealm.Read() };
         }
         catch (GssException e)
@@ -64,8 +73,8 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
         _ = Gss.ReleaseCredential(out _, ref credential);
     }
 
-    /// <summary>The library opens its replay cache only for the first ticket, and would reject every one.</summary>
-    private static void RequireReplayCache(string section)
+    /// <summary>The library opens its replay cache only for a ticket, and would reject every one.</summary>
+    private static string? FindUnwritableReplayCache()
     {
         // These variables choose another kind of cache.
         if (
@@ -75,21 +84,20 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
             )
             is not null
         )
-            return;
+            return null;
         var folder = Environment.GetEnvironmentVariable("KRB5RCACHEDIR")
             ?? Environment.GetEnvironmentVariable("TMPDIR")
             ?? "/var/tmp";
         try
         {
-            File.Create(Path.Combine(folder, $"raftlog-{Path.GetRandomFileName()}"), 1, FileOptions.DeleteOnClose)
-                .Dispose();
+            var path = Path.Combine(folder, $"raftlog-{Path.GetRandomFileName()}");
+            using var probe = File.Create(path, 1, FileOptions.DeleteOnClose);
+            probe.WriteByte(0);
+            return null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new BrokerStartException(
-                $"{section}: Kerberos cannot write its replay cache in {folder}. Set the variable KRB5RCACHEDIR to a writable folder.",
-                e
-            );
+            return folder;
         }
     }
 }

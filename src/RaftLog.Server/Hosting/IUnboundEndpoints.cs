@@ -8,8 +8,8 @@ internal interface IUnboundEndpoints : IAsyncDisposable
     /// <summary>Returns the listeners that offer OAUTHBEARER, but have no signing keys.</summary>
     List<string> ListenersWithoutKeys();
 
-    /// <summary>Returns the listeners' keytabs that now have no readable key of their service.</summary>
-    List<string> UnusableKeytabs();
+    /// <summary>Returns the reasons why a listener's Kerberos authentication now fails.</summary>
+    List<string> KerberosProblems();
 
     /// <summary>Binds every address and transfers ownership of the server to the result.</summary>
     /// <param name="network">The peer network; null for a standalone broker.</param>

@@ -144,8 +144,8 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
                 .Select(static each => each.Name),
         ];
 
-    public List<string> UnusableKeytabs() =>
-        [.. from each in _sasl let kerberos = each?.Kerberos where kerberos?.HasKey() == false select kerberos.Keytab];
+    public List<string> KerberosProblems() =>
+        [.. _sasl.Select(static each => each?.Kerberos?.FindProblem()).OfType<string>().Distinct()];
 
     public async Task<Endpoints> BindAsync(IPeerNetwork? network, CancellationToken cancellationToken)
     {

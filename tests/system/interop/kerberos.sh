@@ -140,10 +140,13 @@ has_empty_keytab() {
     expect 'keytab .* has no readable key' curl -s "$admin_url/readyz?verbose" &&
     mv "$work/good.keytab" "$work/broker.keytab" && raftlog topic list
 }
+health_reports() {
+  rejects "Kerberos authentication fails on broker.* $1" "$cli" cluster health -b "$bootstrap" --admin-url "$admin_url" \
+    --sasl-user admin --sasl-password-file "$work/password"
+}
 health_names_keytab() {
   start_kerberos broker && mv "$work/broker.keytab" "$work/good.keytab" || return
-  rejects 'Kerberos authentication fails on broker' "$cli" cluster health -b "$bootstrap" --admin-url "$admin_url" \
-    --sasl-user admin --sasl-password-file "$work/password"
+  health_reports keytab
   local status=$?
   mv "$work/good.keytab" "$work/broker.keytab" && return $status
 }
@@ -151,9 +154,9 @@ check "cluster health names a missing keytab" health_names_keytab
 check "an empty keytab is logged and reported, and clients get a retriable error" has_empty_keytab
 loses_replay_cache() {
   mkdir "$work/cache" && start_kerberos broker env KRB5RCACHEDIR="$work/cache" && rm -r "$work/cache" &&
-    rejects NETWORK_EXCEPTION raftlog topic list && mkdir "$work/cache" && raftlog topic list
+    rejects NETWORK_EXCEPTION raftlog topic list && health_reports replay && mkdir "$work/cache" && raftlog topic list
 }
-check "a replay cache that fails later gives clients a retriable error" loses_replay_cache
+check "a replay cache that fails later is reported, and clients get a retriable error" loses_replay_cache
 has_stale_keytab() { start_kerberos stale && rejects 'another key version' raftlog topic list; }
 check "a keytab without the current key is named as the cause" has_stale_keytab
 has_other_host() {

@@ -55,7 +55,7 @@ internal sealed class SimulatedEndpoints : IUnboundEndpoints
 
     public List<string> ListenersWithoutKeys() => [];
 
-    public List<string> UnusableKeytabs() => [];
+    public List<string> KerberosProblems() => [];
 
     public Task<Endpoints> BindAsync(IPeerNetwork? network, CancellationToken cancellationToken)
     {
