@@ -115,12 +115,17 @@ internal static class JsonContracts
                     other is { IsAbstract: false }
                     && other != type
                     && type.IsAssignableFrom(other)
-                    && SettableNamesOf(other).Except(type.GetProperties().Select(static each => each.Name)).Any()
+                    && StoredNamesOf(other).Except(type.GetProperties().Select(static each => each.Name)).Any()
                 )
             : null;
 
-    private static IEnumerable<string> SettableNamesOf(Type type) =>
-        type.GetProperties().Where(static each => each.CanWrite).Select(static each => each.Name);
+    /// <summary>Omits computed properties.</summary>
+    private static IEnumerable<string> StoredNamesOf(Type type) =>
+        type.GetProperties()
+            .Where(static each =>
+                each.CanWrite || each.GetMethod?.IsDefined(typeof(CompilerGeneratedAttribute)) == true
+            )
+            .Select(static each => each.Name);
 
     private static IEnumerable<Assembly> UsersOf(Assembly assembly) =>
         AppDomain

@@ -16,6 +16,14 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
     }
 
     [Fact]
+    public void An_implementation_with_get_only_properties_is_named()
+    {
+        var problem = Assert.Single(((ICheckedSerde)Serdes.Json<IEvent>()).FindProblems(isWriting: true));
+
+        Assert.StartsWith($"{nameof(Opened)} is written as", problem.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_producer_logs_lost_members_and_the_first_null_memory()
     {
         var logs = new RecordingLogs();
@@ -31,6 +39,13 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
             line.Text.Contains("Line.Discount is a field", StringComparison.Ordinal)
         );
         Assert.Single(logs.Lines, static line => line.Text.Contains("neither a tombstone", StringComparison.Ordinal));
+    }
+
+    private interface IEvent;
+
+    private sealed class Opened(int id) : IEvent
+    {
+        public int Id { get; } = id;
     }
 
     private sealed class Order(List<Line> lines)
