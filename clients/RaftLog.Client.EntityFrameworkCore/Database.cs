@@ -56,7 +56,9 @@ internal sealed class Database(IServiceProvider root, string name, Func<IService
     {
         var options = scope.GetService<DbContextOptions<TContext>>()
             ?? throw new InvalidOperationException(
-                $"The context is not registered. Call AddDbContext<{typeof(TContext).Name}>."
+                scope.GetService<TContext>()?.GetType() is { } actual && actual != typeof(TContext)
+                    ? $"The registered context is a {actual.Name}. Use that type in this call."
+                    : $"The context is not registered. Call AddDbContext<{typeof(TContext).Name}>."
             );
         if (!Array.Exists(typeof(TContext).GetConstructors(), static each => each.GetParameters().Any(IsOptions)))
             throw new InvalidOperationException(
