@@ -7,6 +7,9 @@ namespace RaftLog.Client.EntityFrameworkCore;
 /// <summary>The differences between databases that this package has to know.</summary>
 internal static class Providers
 {
+    /// <summary>Only the driver's own exception type has this code as a number.</summary>
+    private const string SqliteDiskFull = "SQLite Error 13:";
+
     internal static bool IsMySql(this DbContext context) => context.HasProvider("MySql");
 
     internal static bool IsSqlite(this DbContext context) => context.HasProvider("Sqlite");
@@ -28,6 +31,7 @@ internal static class Providers
         || IsConflict(error)
         || error.Data["Server Error Code"] is 1205
         || SqlServerNumberOf(error) == "-2"
+        || error.Message.StartsWith(SqliteDiskFull, StringComparison.Ordinal)
         || WouldRetry(context.Database.CreateExecutionStrategy(), error);
 
     /// <summary>True if the driver cannot send a value, and may therefore have closed its connection.</summary>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using RaftLog.Client.EntityFrameworkCore;
@@ -220,9 +221,10 @@ public class InboxFailureTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_conflict_or_an_error_that_the_strategy_retries_uses_up_no_attempt(bool isConflict)
+    [InlineData("busy")]
+    [InlineData("conflict")]
+    [InlineData("full")]
+    public async Task A_conflict_or_a_transient_error_uses_up_no_attempt(string error)
     {
         await using var scene = await Scene.StartAsync();
         await SendAsync(scene, "last");
@@ -233,7 +235,14 @@ public class InboxFailureTests
             _ =>
                 ++failures > 3
                     ? Task.CompletedTask
-                    : throw (isConflict ? new DbUpdateConcurrencyException() : new Scene.BusyException()),
+                    : throw (
+                        error switch
+                        {
+                            "busy" => new Scene.BusyException(),
+                            "conflict" => new DbUpdateConcurrencyException(),
+                            _ => new SqliteException("SQLite Error 13: 'database or disk is full'.", 13),
+                        }
+                    ),
             static o => (o.AttemptsMax, o.RetryRules) = (1, [RetryRule.Skip<Exception>()])
         );
 
