@@ -35,12 +35,10 @@ internal static class Interceptors
     internal static TInterceptor? Find<TInterceptor>(DbContext context) =>
         Find<TInterceptor>(context.GetService<IDbContextOptions>());
 
-    /// <summary>True if the application has an interceptor that may choose each connection's database.</summary>
-    internal static bool HasConnectionInterceptor(DbContext context) =>
+    /// <summary>Returns the interceptors that the application has added.</summary>
+    internal static IEnumerable<IInterceptor> OfApplication(DbContext context) =>
         AllOf(context.GetService<IDbContextOptions>())
-            .Any(static each =>
-                each is IDbConnectionInterceptor && each.GetType().Assembly != typeof(Interceptors).Assembly
-            );
+            .Where(static each => each.GetType().Assembly != typeof(Interceptors).Assembly);
 
     private static TInterceptor? Find<TInterceptor>(IDbContextOptions options) =>
         AllOf(options).OfType<TInterceptor>().FirstOrDefault();

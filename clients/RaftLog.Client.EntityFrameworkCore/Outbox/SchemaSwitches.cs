@@ -18,7 +18,7 @@ internal sealed partial class SchemaSwitches : DbCommandInterceptor
     public override DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
     {
         if (
-            eventData is { CommandSource: CommandSource.ExecuteSqlRaw, Context: { } context }
+            eventData is { CommandSource: not CommandSource.SaveChanges, Context: { } context }
             && Switch().IsMatch(result.CommandText)
         )
             _contexts.TryAdd(context, null);
@@ -27,7 +27,8 @@ internal sealed partial class SchemaSwitches : DbCommandInterceptor
 
     /// <summary>True if such a statement or an interceptor may have redirected the context's connection.</summary>
     internal static bool MayRedirect(DbContext context) =>
-        Instance._contexts.TryGetValue(context, out _) || Interceptors.HasConnectionInterceptor(context);
+        Instance._contexts.TryGetValue(context, out _)
+        || Interceptors.OfApplication(context).Any(static each => each is IDbConnectionInterceptor);
 
     [GeneratedRegex(@"search_path|(^|;)\s*(USE|SET\s+((LOCAL|SESSION)\s+)?(SCHEMA|ROLE))\s", RegexOptions.IgnoreCase)]
     private static partial Regex Switch();

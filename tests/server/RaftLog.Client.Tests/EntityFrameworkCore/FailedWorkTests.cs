@@ -356,8 +356,10 @@ public class FailedWorkTests
             return AssertInDoubtAsync(shop);
         });
 
-    [Fact]
-    public Task A_record_for_the_schema_of_a_tenant_is_rejected()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_record_for_the_schema_of_a_tenant_is_rejected(bool isQuery)
     {
         Assert.SkipUnless(Scene.HasServer && !Scene.IsMySql, "needs RAFTLOG_POSTGRES");
         return RunAsync([], async shop =>
@@ -368,7 +370,12 @@ public class FailedWorkTests
                 Ct
             );
             await Faults.AddRecordAsync(shop, 1);
-            await shop.Database.ExecuteSqlRawAsync("SET search_path TO acme", Ct);
+            if (isQuery)
+                await shop
+                    .Database.SqlQueryRaw<string>("SELECT set_config('search_path', 'acme', false)")
+                    .ToListAsync(Ct);
+            else
+                await shop.Database.ExecuteSqlRawAsync("SET search_path TO acme", Ct);
 
             var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Ct));
 
