@@ -41,4 +41,11 @@ internal static partial class DatabaseLog
 
     [LoggerMessage(410, LogLevel.Warning, "Inbox cleanup of {Context} failed; retrying in {Pause}")]
     internal static partial void CleanupFailed(ILogger logger, Exception reason, string context, TimeSpan pause);
+
+    [LoggerMessage(
+        411,
+        LogLevel.Warning,
+        "Inbox of {Context} saves without calling {Interceptor}, which has only {Method}. Any events that it collects are lost in handlers. Add the other method, or set InboxOptions.SavesSynchronously"
+    )]
+    internal static partial void InterceptorBypassed(ILogger logger, string context, string interceptor, string method);
 }

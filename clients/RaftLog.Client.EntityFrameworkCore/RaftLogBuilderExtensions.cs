@@ -212,7 +212,12 @@ public static class RaftLogBuilderExtensions
                 var (database, options) = (Database.Of<TContext>(root), OptionsOf<TContext, InboxOptions>(root));
                 return new DatabaseService<TransactionGuard>(database, InboxTable.Name, options.Check)
                 {
-                    PrepareAsync = () => ContextLifetime.CheckAsync<TContext>(services, root, "the inbox"),
+                    PrepareAsync = () =>
+                        database.UseAsync(context =>
+                        {
+                            SaveMethod.WarnOfBypassedInterceptors(context, options, database);
+                            return ContextLifetime.CheckAsync<TContext>(services, root, "the inbox");
+                        }),
                     Registration = $"AddInbox<{name}>",
                     ModelCall = nameof(RaftLogModelBuilderExtensions.AddInboxTable),
                     Loops = [new InboxCleaner(database, options, TimeOf(builder, root)).RunAsync],

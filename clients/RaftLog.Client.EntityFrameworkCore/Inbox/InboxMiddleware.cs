@@ -231,7 +231,7 @@ internal abstract class InboxMiddleware(DbContext db, InboxOptions options, Time
         Exception? failure = null;
         db.SaveChangesFailed += (_, e) => failure = e.Exception;
         db.SavedChanges += (_, _) => failure = null;
-        if (options.SavesSynchronously ?? SaveOverrides.Of(db).IsOnlySync)
+        if (SaveMethod.IsSynchronous(db, options))
             SaveSynchronously();
         else
             await db.SaveChangesAsync(ct).ConfigureAwait(false);

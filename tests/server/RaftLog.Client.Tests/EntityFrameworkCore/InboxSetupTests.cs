@@ -91,7 +91,7 @@ public class InboxSetupTests
     [Theory]
     [InlineData(true, "intercepted")]
     [InlineData(null, "tea")]
-    public async Task The_inbox_saves_with_the_chosen_method(bool? isSynchronous, string effect)
+    public async Task The_inbox_saves_with_the_chosen_method_or_warns(bool? isSynchronous, string effect)
     {
         await using var scene = await Scene.StartAsync();
 
@@ -101,6 +101,10 @@ public class InboxSetupTests
         );
 
         Assert.Equal([effect], await scene.EffectsUntilAsync(effect));
+        Assert.Equal(
+            isSynchronous is null,
+            scene.Logs.Lines.Any(static line => line.Text.Contains(nameof(OnlySynchronous), StringComparison.Ordinal))
+        );
     }
 
     /// <summary>
