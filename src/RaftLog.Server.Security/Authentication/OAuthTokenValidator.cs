@@ -134,11 +134,12 @@ internal sealed class OAuthTokenValidator : IDisposable
 
     private static TokenVerdict Reject(string problem) => new(null, TimeSpan.Zero, problem);
 
-    private static string? IssuerOf(string token)
+    /// <summary>Returns null for a malformed token.</summary>
+    private static JsonWebToken? ReadUnverified(string token)
     {
         try
         {
-            return new JsonWebToken(token).Issuer;
+            return new(token);
         }
         catch (Exception e) when (e is ArgumentException or FormatException)
         {
@@ -150,14 +151,16 @@ internal sealed class OAuthTokenValidator : IDisposable
         Reject(problem) with
         {
             IsPostponed = true,
-            MayHideGroups = _groupsClaim is not null && IssuerOf(token) == _options.Issuer,
+            MayHideGroups = _groupsClaim is not null && ClaimsIssuer(token),
         };
 
     /// <summary>True if the token claims to be the issuer's, and names a key that a rotation may have added.</summary>
     private bool MayHaveNewKey(TokenValidationResult result, string token) =>
         result.Exception is SecurityTokenSignatureKeyNotFoundException
         && !HasUnknownAlgorithm(token)
-        && new JsonWebToken(token).Issuer == _options.Issuer;
+        && ClaimsIssuer(token);
+
+    private bool ClaimsIssuer(string token) => ReadUnverified(token)?.Issuer == _options.Issuer;
 
     /// <summary>Ignores a trailing slash, as the JWT library does for <c>aud</c>.</summary>
     private bool IsOwnAudience(Claim claim) =>
@@ -179,17 +182,8 @@ internal sealed class OAuthTokenValidator : IDisposable
             : $"its token is for another audience: '{LoggedId.Of(audiences)}' differs from oauth.audience (its issuer is '{LoggedId.Of(token.Issuer)}')";
     }
 
-    private static bool HasUnknownAlgorithm(string token)
-    {
-        try
-        {
-            return !Algorithms.Contains(new JsonWebToken(token).Alg);
-        }
-        catch (Exception e) when (e is ArgumentException or FormatException)
-        {
-            return false;
-        }
-    }
+    private static bool HasUnknownAlgorithm(string token) =>
+        ReadUnverified(token) is { } read && !Algorithms.Contains(read.Alg);
 
     private Task<TokenValidationResult> ValidateAsync(string token, IReadOnlyList<SecurityKey> keys) =>
         _handler.ValidateTokenAsync(
@@ -213,7 +207,7 @@ internal sealed class OAuthTokenValidator : IDisposable
             SecurityTokenExpiredException => "its token has expired",
             SecurityTokenNotYetValidException => "its token is not valid yet",
             SecurityTokenInvalidIssuerException =>
-                $"its token is from another issuer: '{LoggedId.Of(new JsonWebToken(token).Issuer)}' differs from oauth.issuer",
+                $"its token is from another issuer: '{LoggedId.Of(ReadUnverified(token)?.Issuer ?? "")}' differs from oauth.issuer",
             SecurityTokenInvalidAlgorithmException => AlgorithmProblem,
             SecurityTokenInvalidSignatureException => "its token is not signed by a key of the issuer",
             _ => "its token is not valid",
