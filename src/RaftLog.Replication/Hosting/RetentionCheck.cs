@@ -25,7 +25,7 @@ internal sealed class RetentionCheck(
 )
 {
     /// <summary>The interval while a disk lacks space, so that retention frees it promptly.</summary>
-    private static readonly TimeSpan FullDiskInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan UrgentInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The interval between saves of the running timers, and the least uptime before a check.</summary>
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(30);
@@ -77,7 +77,7 @@ internal sealed class RetentionCheck(
         var elapsed = _calendar.GetElapsedTime(_lastRun);
         var isDue = elapsed >= Interval || (elapsed >= SaveInterval && elapsed + _earlierUptime >= Interval);
         var isUrgent = isAnyDiskFull || (isAnyDiskLow && _earlierUptime is null);
-        if (!isDue && (!isUrgent || elapsed < FullDiskInterval))
+        if (!isDue && (!isUrgent || elapsed < UrgentInterval))
             return Task.CompletedTask;
         (_lastRun, _earlierUptime) = (_calendar.GetTimestamp(), null);
         return RunAsync();
