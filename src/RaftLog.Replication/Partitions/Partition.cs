@@ -116,7 +116,7 @@ public sealed class Partition : IReplicaListener
 
         var shareReader = new ShareLogReader(published, _reader, Tiering, services.Shares);
         Shares = new(published, log, pump, commands, replica.Reads, state.Shares.Table, shareReader, services.Shares);
-        _retention = new(published, log, state, _trims, Shares, services.Clock, shared.Logger);
+        _retention = new(published, log, state, _produces, _trims, Shares, services.Clock, shared.Logger);
         Publish();
     }
 
@@ -230,11 +230,8 @@ public sealed class Partition : IReplicaListener
     /// <param name="acks">The required acknowledgement level.</param>
     /// <param name="observer">Receives the outcome once. May be null only for <see cref="AckLevel.None"/>.</param>
     /// <param name="slot">Handed back to the observer.</param>
-    public void Produce(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot)
-    {
-        _retention.Pause.NoteWrite();
+    public void Produce(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot) =>
         _produces.Post(batch, acks, observer, slot);
-    }
 
     /// <summary>
     /// Ends a producer's transaction in this partition, in order with <see cref="Produce"/>. Idempotent.

@@ -5,6 +5,7 @@ using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Settings;
 using RaftLog.Replication.Shares.Delivery;
 using RaftLog.Replication.Tiering;
+using RaftLog.Replication.Writing;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Partitions;
@@ -19,6 +20,7 @@ internal sealed class PartitionRetention(
     PublishedPartition partition,
     ReplicatedLog log,
     PartitionState state,
+    ProduceQueue produces,
     PartitionTrims trims,
     PartitionShares shares,
     ClockGuard clock,
@@ -26,10 +28,9 @@ internal sealed class PartitionRetention(
 )
 {
     private readonly PartitionLog _log = log.Store;
+    private readonly RetentionPause _pause = new();
     private LogIndex _warnedOfFuture;
     private long? _loggedRecoveryMs;
-
-    internal RetentionPause Pause { get; } = new();
 
     private bool IsOutOfSpace => log.Health == ReplicaHealth.DiskFull || log.LacksSpaceToCommit;
 
@@ -58,7 +59,7 @@ internal sealed class PartitionRetention(
         if (settings.RecoveredAtMs is null)
             return expiredEnd;
         var excessEnd = ExpiredEnd(settings with { RetentionMs = -1 }, nowMs);
-        var isPaused = Pause.Check(settings, _log.EndOffset, excessEnd, nowMs);
+        var isPaused = _pause.Check(settings, produces.AppendedBatches, _log.EndOffset, excessEnd, nowMs);
         if (!isPaused || IsOutOfSpace || log.WorstSpaceLevel != SpaceLevel.Sufficient)
             return expiredEnd;
         var start = state.FirstReadable(_log.FirstOffset);

@@ -5,47 +5,45 @@ using RaftLog.Replication.Settings;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>
-/// Pauses retention after a recovery, which can rewind groups into expired records (ADR 0044). The pause ends when
-/// producers have written for an hour, or as much as the topic retains. A new leader counts from its own first check.
+/// Pauses retention after a recovery, which can rewind groups into expired records (ADR 0044). Only the log's growth
+/// ends the pause early: producers have written for an hour, or as much as the topic retains. A new leader counts from
+/// its own first check. Used only on the pump.
 /// </summary>
 internal sealed class RetentionPause
 {
     private const long WritingMsMax = 3_600_000;
 
-    private volatile bool _hasWrite;
-    private long? _recoveredAtMs;
+    private (long? RecoveredAtMs, long Batches, long AtMs) _lastCheck;
 
     /// <summary>The log end at the last check before producers resumed.</summary>
     private Offset _idleEnd;
-    private long? _resumedAtMs;
 
-    /// <summary>Notes a producer's batch. Markers and mirrored records do not count. Thread-safe.</summary>
-    internal void NoteWrite()
-    {
-        if (!_hasWrite)
-            _hasWrite = true;
-    }
+    /// <summary>The sum of the intervals with a write, except for the first; null until producers resume.</summary>
+    private long? _writingMs;
 
-    /// <summary>Call at each retention check, on the pump.</summary>
+    /// <summary>Call at each retention check.</summary>
     /// <param name="settings">The topic's settings.</param>
+    /// <param name="batches">The number of producers' batches that this replica has appended.</param>
     /// <param name="logEnd">The log end offset.</param>
     /// <param name="excessEnd">The end of the records that exceed <c>retention.bytes</c>.</param>
     /// <param name="nowMs">The current time.</param>
-    internal bool Check(PartitionSettings settings, Offset logEnd, Offset excessEnd, long nowMs)
+    internal bool Check(PartitionSettings settings, long batches, Offset logEnd, Offset excessEnd, long nowMs)
     {
         // A recovery far in the future comes from a wrong clock.
         if (settings.RecoveredAtMs is not { } atMs || Math.Abs(nowMs - atMs) >= TopicSettings.RetentionPauseMsMax)
             return false;
-        if (_recoveredAtMs != atMs)
-            (_recoveredAtMs, _resumedAtMs, _hasWrite) = (atMs, null, false);
-        if (!_hasWrite)
+        if (_lastCheck.RecoveredAtMs != atMs)
+            _writingMs = null;
+        else if (_lastCheck.Batches != batches)
+            _writingMs = _writingMs + (nowMs - _lastCheck.AtMs) ?? 0;
+        _lastCheck = (atMs, batches, nowMs);
+        if (_writingMs is null)
         {
             _idleEnd = logEnd;
             return true;
         }
 
-        _resumedAtMs ??= nowMs;
         var writingMsMax = settings.RetentionMs < 0 ? WritingMsMax : Math.Min(settings.RetentionMs, WritingMsMax);
-        return nowMs - _resumedAtMs < writingMsMax && excessEnd <= _idleEnd;
+        return _writingMs < writingMsMax && excessEnd <= _idleEnd;
     }
 }

@@ -49,6 +49,9 @@ internal sealed class ProduceQueue(
     /// <summary>Null if the broker has no metrics.</summary>
     internal ProduceTimer? Timer { get; init; }
 
+    /// <summary>The number of batches that this replica has appended as the leader, without markers.</summary>
+    internal long AppendedBatches { get; private set; }
+
     internal bool IsEmpty =>
         _awaitingWrite.Count == 0
         && _awaitingCommit.Count == 0
@@ -276,6 +279,8 @@ internal sealed class ProduceQueue(
         admission.Appended(entry.PayloadLength);
         if (batch.Marker is { } request)
             guard.MarkerAppended(request.Marker, request.Kind);
+        else
+            AppendedBatches++;
         Timer?.Appended(produce);
         if (produce.Acks == AckLevel.Quorum)
             AwaitCommit(produce);

@@ -1,6 +1,7 @@
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Settings;
+using RaftLog.Replication.Tests.Transactions;
 using RaftLog.Replication.Writing;
 using RaftLog.Storage.Disks;
 
@@ -41,9 +42,9 @@ public class RetentionTests
     [InlineData(0, 10, 25 * 60, 0, 1)]
     [InlineData(-25 * 60, 10, 0, 0, 1)]
     [InlineData(0, 10, 600, 9, 0)]
-    [InlineData(0, 10, 600, 11, 2)]
+    [InlineData(0, 10, 600, 11, 3)]
     [InlineData(0, 120, 600, 59, 0)]
-    [InlineData(0, 120, 600, 61, 2)]
+    [InlineData(0, 120, 600, 61, 3)]
     public void After_a_recovery_retention_pauses_until_producers_have_written_for_its_time_or_an_hour(
         int minutesSinceRecovery,
         int retentionMinutes,
@@ -64,14 +65,47 @@ public class RetentionTests
         Produce(broker, partition, Ago(broker, Day * 30));
         Enforce(broker);
         broker.Time.Advance(TimeSpan.FromMinutes(idleMinutes));
-        if (writingMinutes > 0)
-            Produce(broker, partition, Ago(broker, Day * 20));
 
-        Enforce(broker);
-        broker.Time.Advance(TimeSpan.FromMinutes(writingMinutes));
-        Enforce(broker);
+        foreach (var minutes in new[] { 0, writingMinutes })
+        {
+            broker.Time.Advance(TimeSpan.FromMinutes(minutes));
+            if (writingMinutes > 0)
+                Produce(broker, partition, Ago(broker, Day * 20));
+            Enforce(broker);
+        }
 
         Assert.Equal(start, partition.Status.LogStartOffset.Value);
+    }
+
+    [Theory]
+    [InlineData("markers")]
+    [InlineData("rejected batches")]
+    [InlineData("one batch")]
+    public void The_pause_after_a_recovery_outlasts_traffic_that_does_not_grow_the_log(string traffic)
+    {
+        using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
+        var steps = TransactionSteps.On(broker, AWeek with { RecoveredAtMs = Ago(broker, TimeSpan.Zero) });
+        for (var producer = 0; producer < 3; producer++)
+            steps.Write(producer, sequence: 0);
+        Enforce(broker);
+
+        for (var hour = 0; hour < 3; hour++)
+        {
+            if (traffic == "markers")
+                steps.End(producer: hour, commits: false);
+            else if (traffic == "rejected batches")
+                steps.Write(producer: 0, sequence: 9);
+            else if (hour == 0)
+                steps.Write(producer: 0, sequence: 1);
+            Enforce(broker);
+            broker.Time.Advance(TimeSpan.FromHours(1));
+        }
+
+        for (var producer = 0; producer < 3; producer++)
+            steps.End(producer, commits: false);
+        Enforce(broker);
+
+        Assert.Equal(0, steps.Partition.Status.LogStartOffset.Value);
     }
 
     [Fact]
