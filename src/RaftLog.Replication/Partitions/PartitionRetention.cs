@@ -58,11 +58,12 @@ internal sealed class PartitionRetention(
         var settings = partition.Settings;
         if (settings.RecoveredAtMs is null)
             return expiredEnd;
-        var excessEnd = ExpiredEnd(settings with { RetentionMs = -1 }, nowMs);
+        var start = state.FirstReadable(_log.FirstOffset);
+        var sizeLimit = ExpiredEnd(settings with { RetentionMs = -1 }, nowMs);
+        var excessEnd = sizeLimit > start ? sizeLimit : (Offset?)null;
         var isPaused = _pause.Check(settings, produces.AppendedBatches, _log.EndOffset, excessEnd, nowMs);
         if (!isPaused || IsOutOfSpace || log.WorstSpaceLevel != SpaceLevel.Sufficient)
             return expiredEnd;
-        var start = state.FirstReadable(_log.FirstOffset);
         if (start < expiredEnd && _loggedRecoveryMs != settings.RecoveredAtMs)
         {
             _loggedRecoveryMs = settings.RecoveredAtMs;

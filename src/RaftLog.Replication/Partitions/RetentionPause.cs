@@ -20,30 +20,28 @@ internal sealed class RetentionPause
 
     /// <summary>The sum of the intervals with a write, except for the first; null until producers resume.</summary>
     private long? _writingMs;
+    private bool _hasEnded;
 
     /// <summary>Call at each retention check.</summary>
     /// <param name="settings">The topic's settings.</param>
     /// <param name="batches">The number of producers' batches that this replica has appended.</param>
     /// <param name="logEnd">The log end offset.</param>
-    /// <param name="excessEnd">The end of the records that exceed <c>retention.bytes</c>.</param>
+    /// <param name="excessEnd">The end of the records that exceed <c>retention.bytes</c>; null for none.</param>
     /// <param name="nowMs">The current time.</param>
-    internal bool Check(PartitionSettings settings, long batches, Offset logEnd, Offset excessEnd, long nowMs)
+    internal bool Check(PartitionSettings settings, long batches, Offset logEnd, Offset? excessEnd, long nowMs)
     {
         // A recovery far in the future comes from a wrong clock.
         if (settings.RecoveredAtMs is not { } atMs || Math.Abs(nowMs - atMs) >= TopicSettings.RetentionPauseMsMax)
             return false;
         if (_lastCheck.RecoveredAtMs != atMs)
-            _writingMs = null;
+            (_writingMs, _hasEnded) = (null, false);
         else if (_lastCheck.Batches != batches)
             _writingMs = _writingMs + (nowMs - _lastCheck.AtMs) ?? 0;
         _lastCheck = (atMs, batches, nowMs);
         if (_writingMs is null)
-        {
             _idleEnd = logEnd;
-            return true;
-        }
-
         var writingMsMax = settings.RetentionMs < 0 ? WritingMsMax : Math.Min(settings.RetentionMs, WritingMsMax);
-        return _writingMs < writingMsMax && excessEnd <= _idleEnd;
+        _hasEnded |= _writingMs >= writingMsMax || excessEnd > _idleEnd;
+        return !_hasEnded;
     }
 }

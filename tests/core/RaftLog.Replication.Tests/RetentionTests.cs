@@ -109,6 +109,21 @@ public class RetentionTests
     }
 
     [Fact]
+    public void A_trim_does_not_end_the_pause_after_a_recovery()
+    {
+        using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
+        var steps = TransactionSteps.On(broker, AWeek with { RecoveredAtMs = Ago(broker, TimeSpan.Zero) });
+        Enforce(broker);
+        Produce(broker, steps.Partition, Ago(broker, Day * 30));
+        Produce(broker, steps.Partition, Ago(broker, Day * 30));
+
+        steps.Trim(before: 1);
+        Enforce(broker);
+
+        Assert.Equal(1, steps.Partition.Status.LogStartOffset.Value);
+    }
+
+    [Fact]
     public void After_a_recovery_a_log_exceeds_its_size_limit_until_the_new_records_do_whatever_their_timestamps()
     {
         using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
