@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using RaftLog.Configs;
 
 namespace RaftLog.Coordination.Metadata;
@@ -52,6 +53,19 @@ public sealed record MirrorImage(string Source, string ClusterId)
 
     /// <summary>True for the brokers' own topics, which are never mirrored.</summary>
     public static bool IsReserved(string topic) => topic.StartsWith("__", StringComparison.Ordinal);
+
+    /// <summary>
+    /// True if this cluster's default serves a topic as well as the source's does. Smaller segments only apply the
+    /// retention limits more exactly.
+    /// </summary>
+    public static bool ServesAsWell(string name, string? own, string? source) =>
+        own == source
+        || (
+            (name == TopicConfigs.SegmentBytes || name == TopicConfigs.SegmentMs)
+            && long.TryParse(own, CultureInfo.InvariantCulture, out var ours)
+            && long.TryParse(source, CultureInfo.InvariantCulture, out var theirs)
+            && ours < theirs
+        );
 
     /// <summary>False for the configs that describe one cluster's object store or brokers.</summary>
     public static bool FollowsConfig(string name) =>

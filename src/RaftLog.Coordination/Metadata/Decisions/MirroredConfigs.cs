@@ -40,5 +40,5 @@ internal sealed class MirroredConfigs(MetadataImage image, ConfigLookup lookup)
         config.IsOverride
             ? MirrorImage.FollowsConfig(config.Name)
             : MirrorImage.EssentialConfigs.Contains(config.Name)
-                && config.Value != _defaults.GetValueOrDefault(config.Name);
+                && !MirrorImage.ServesAsWell(config.Name, _defaults.GetValueOrDefault(config.Name), config.Value);
 }

@@ -61,6 +61,16 @@ public class MirrorDecisionsTests
     }
 
     [Fact]
+    public void A_larger_segment_default_of_the_source_is_not_copied()
+    {
+        Start();
+
+        Follow(Orders with { Configs = [new("segment.bytes", "2000000000", IsOverride: false)] });
+
+        Assert.Empty(_controller.Topic("orders").Configs);
+    }
+
+    [Fact]
     public void A_recreated_source_topic_changes_nothing()
     {
         Start();

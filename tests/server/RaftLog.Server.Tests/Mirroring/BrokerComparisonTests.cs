@@ -43,12 +43,14 @@ public class BrokerComparisonTests
     [InlineData("log.message.timestamp.type", "LogAppendTime", "message.timestamp.type=LogAppendTime")]
     [InlineData("delete.topic.enable", "false", "delete.topic.enable=false")]
     [InlineData("log.roll.hours", "1", "segment.ms=3600000")]
+    [InlineData("log.roll.hours", "720", null)]
     [InlineData("num.partitions", "12", "num.partitions=12")]
     public void A_default_is_named_if_a_later_topic_would_fare_worse_here(string name, string value, string? expected)
     {
         var own = new Dictionary<string, string?>
         {
             ["log.retention.hours"] = "168",
+            ["log.roll.hours"] = "168",
             ["log.cleanup.policy"] = "delete",
             ["num.partitions"] = "1",
         };
