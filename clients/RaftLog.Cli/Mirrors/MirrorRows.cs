@@ -57,6 +57,8 @@ internal static class MirrorRows
             yield return $"{NameOf(problem.Severity)}: {problem.Message}";
             if (problem.Resources.Count > 0)
                 yield return $"  for: {(run.Output.IsWide ? string.Join(", ", problem.Resources) : Phrases.List(problem.Resources))}";
+            if (!run.Output.IsWide && Phrases.IsShortened(problem.Resources.Count))
+                yield return "       (-o wide lists all)";
             yield return $"  try: {problem.Advice}";
         }
     }

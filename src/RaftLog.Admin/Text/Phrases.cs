@@ -20,10 +20,12 @@ internal static class Phrases
     internal static string List(IEnumerable<string> items)
     {
         List<string> all = [.. items];
-        if (all.Count > ListedMax + 1)
+        if (IsShortened(all.Count))
             all = [.. all.Take(ListedMax), $"{all.Count - ListedMax} more"];
         return all.Count <= 1 ? string.Concat(all) : $"{string.Join(", ", all[..^1])} and {all[^1]}";
     }
+
+    internal static bool IsShortened(int count) => count > ListedMax + 1;
 
     internal static string RecordCount(long count) => DisplayFormat.Count(count, "record");
 
