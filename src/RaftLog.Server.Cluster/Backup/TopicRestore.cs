@@ -49,13 +49,13 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                 "An internal topic can be restored only with its cluster."
             );
         var isOwn = (await backup.PublishHistoryAsync(CancellationToken.None)).Id == order.From;
-        var (metadata, topic) = await FindAsync(order.TopicId);
         var existing = cluster.Image.TopicsByName.GetValueOrDefault(order.NewName);
         if (existing is not null && !order.Replaces)
             throw new BackupException(
                 ErrorCode.TopicAlreadyExists,
-                $"Topic '{order.NewName}' exists. Choose another name with --as, or add --replace to delete it."
+                $"Topic '{order.NewName}' exists, as it does after an interrupted restore that has taken effect. Choose another name with --as, or add --replace to delete it with its new records."
             );
+        var (metadata, topic) = await FindAsync(order.TopicId);
 
         // What the running partitions have not uploaded yet would be missing, and with a replacement also lost.
         var isLive = isOwn && cluster.Image.TopicsById.ContainsKey(topic.Id);
