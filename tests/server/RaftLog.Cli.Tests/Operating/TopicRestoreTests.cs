@@ -21,7 +21,8 @@ public class TopicRestoreTests
         await scene.DoAsync("topic delete orders --yes");
         await scene.DoAsync("topic create orders");
 
-        (await scene.RunAsync("topic restore orders")).Fails(ExitCode.Conflict, "2 topics", topicId);
+        (await scene.RunAsync("topic restore orders")).Fails(ExitCode.Conflict, "interrupted restore");
+        (await scene.RunAsync("topic restore orders --replace --yes")).Fails(ExitCode.Conflict, "2 topics", topicId);
         (await scene.RunAsync($"topic restore orders --id={topicId}")).Fails(ExitCode.Conflict, "--replace");
         var preview = await scene.DoAsync($"topic restore orders --id={topicId} --replace --dry-run");
         Assert.DoesNotContain("drops the existing records", preview.Error, StringComparison.Ordinal);
