@@ -38,7 +38,7 @@ internal sealed class BearerTokens : IDisposable
         return shared.Count == 0 ? null : new BearerTokens(shared, owned: null);
     }
 
-    /// <summary>Accepts a token only if the validators agree on its user and groups, and can read its groups.</summary>
+    /// <summary>Accepts a token that one validator accepts, and that no other reads as another identity.</summary>
     internal async Task<TokenVerdict> AuthenticateAsync(string token)
     {
         List<TokenVerdict> verdicts = [];
@@ -46,12 +46,14 @@ internal sealed class BearerTokens : IDisposable
             verdicts.Add(await validator.AuthenticateAsync(token));
 
         // Under another name, or with other groups, a user would escape its deny ACLs.
-        if (verdicts.Exists(static each => each.MayHideGroups))
-            return verdicts.Find(static each => each.MayHideGroups);
-        if (verdicts.FindAll(static each => each.User is not null) is [var first, .. var others])
-            return others.TrueForAll(each => each.User == first.User && each.Groups.SequenceEqual(first.Groups))
-                ? first
-                : new(null, TimeSpan.Zero, "the listeners give it different names or groups; set admin.oauth");
+        if (verdicts.Find(static each => each.User is not null) is { User: { } user } accepted)
+        {
+            var objections = _validators.Select(each => each.FindObjection(token, user, accepted.Groups));
+            return objections.OfType<string>().FirstOrDefault() is { } reason
+                ? new(null, TimeSpan.Zero, reason)
+                : accepted;
+        }
+
         return new(null, TimeSpan.Zero, string.Join(", or ", verdicts.Select(static each => each.Problem).Distinct()))
         {
             IsPostponed = verdicts.Exists(static each => each.IsPostponed),

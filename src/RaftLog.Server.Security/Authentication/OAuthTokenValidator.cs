@@ -107,9 +107,9 @@ internal sealed class OAuthTokenValidator : IDisposable
         }
 
         if (known.Count == 0)
-            return Postpone(token, "the issuer's signing keys (JWKS) are not loaded yet");
+            return Postpone("the issuer's signing keys (JWKS) are not loaded yet");
         if (!areKeysFresh && MayHaveNewKey(result, token))
-            return Postpone(token, "its token names a signing key that this broker has not loaded yet");
+            return Postpone("its token names a signing key that this broker has not loaded yet");
         if (!result.IsValid)
             return Reject(HasUnknownAlgorithm(token) ? AlgorithmProblem : ProblemOf(result.Exception, token));
         var read = (JsonWebToken)result.SecurityToken;
@@ -119,20 +119,32 @@ internal sealed class OAuthTokenValidator : IDisposable
             return Reject("its token has a critical header, which is not supported");
         if (!read.Claims.Any(IsOwnAudience))
             return Reject(AudienceProblem(read));
-        var names = read.Claims.Where(claim => claim.Type == _options.NameClaim).ToList();
-        if (names is not [{ ValueType: ClaimValueTypes.String, Value: { Length: > 0 } name }])
+        if (NameOf(read) is not { } name)
             return Reject($"its token has no name in the claim {_options.NameClaim}");
         var (groups, problem) = _groupsClaim?.Read(read, name) ?? ([], null);
         var left = read.ValidTo - DateTime.UtcNow;
         return problem is not null
-            ? Reject(problem) with
-            {
-                MayHideGroups = true,
-            }
+            ? Reject(problem)
             : new(name, left > ShortestLifetime ? left : ShortestLifetime, "") { Groups = groups };
     }
 
+    /// <summary>
+    /// Compares the user and the groups that these settings read from a token with those that another validator has
+    /// accepted. That one has verified the token, so this one's keys and clock skew do not matter.
+    /// </summary>
+    /// <returns>The reason to reject the token, or null.</returns>
+    internal string? FindObjection(string token, string user, ImmutableArray<string> acceptedGroups)
+    {
+        if (ReadUnverified(token) is not { } read || read.Issuer != _options.Issuer || !read.Claims.Any(IsOwnAudience))
+            return null;
+        var (groups, problem) = _groupsClaim?.Read(read, user) ?? ([], null);
+        var agrees = NameOf(read) is { } name ? name == user && groups.SequenceEqual(acceptedGroups) : groups.IsEmpty;
+        return problem ?? (agrees ? null : "the listeners give it different names or groups; set admin.oauth");
+    }
+
     private static TokenVerdict Reject(string problem) => new(null, TimeSpan.Zero, problem);
+
+    private static TokenVerdict Postpone(string problem) => Reject(problem) with { IsPostponed = true };
 
     /// <summary>Returns null for a malformed token.</summary>
     private static JsonWebToken? ReadUnverified(string token)
@@ -147,20 +159,17 @@ internal sealed class OAuthTokenValidator : IDisposable
         }
     }
 
-    private TokenVerdict Postpone(string token, string problem) =>
-        Reject(problem) with
-        {
-            IsPostponed = true,
-            MayHideGroups = _groupsClaim is not null && ClaimsIssuer(token),
-        };
+    private string? NameOf(JsonWebToken token) =>
+        token.Claims.Where(claim => claim.Type == _options.NameClaim).ToList()
+            is [{ ValueType: ClaimValueTypes.String, Value: { Length: > 0 } name }]
+            ? name
+            : null;
 
     /// <summary>True if the token claims to be the issuer's, and names a key that a rotation may have added.</summary>
     private bool MayHaveNewKey(TokenValidationResult result, string token) =>
         result.Exception is SecurityTokenSignatureKeyNotFoundException
         && !HasUnknownAlgorithm(token)
-        && ClaimsIssuer(token);
-
-    private bool ClaimsIssuer(string token) => ReadUnverified(token)?.Issuer == _options.Issuer;
+        && ReadUnverified(token)?.Issuer == _options.Issuer;
 
     /// <summary>Ignores a trailing slash, as the JWT library does for <c>aud</c>.</summary>
     private bool IsOwnAudience(Claim claim) =>
@@ -228,7 +237,4 @@ internal readonly record struct TokenVerdict(string? User, TimeSpan Lifetime, st
     /// which Java's client treats as fatal.
     /// </summary>
     internal bool IsPostponed { get; init; }
-
-    /// <summary>True if the token may be valid, and have groups that this validator could not read.</summary>
-    internal bool MayHideGroups { get; init; }
 }

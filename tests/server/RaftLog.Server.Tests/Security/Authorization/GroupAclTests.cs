@@ -92,6 +92,21 @@ public sealed class GroupAclTests : IAsyncDisposable
         Assert.Equal(HttpStatusCode.Unauthorized, reply.Status);
     }
 
+    [Theory]
+    [InlineData("", HttpStatusCode.OK)]
+    [InlineData("""  ,"groups":["interns"]""", HttpStatusCode.Unauthorized)]
+    public async Task A_listener_that_finds_no_name_in_a_token_still_reads_its_groups(
+        string more,
+        HttpStatusCode status
+    )
+    {
+        await StartListenersAsync(("sub", "roles"), ("upn", "groups"));
+
+        var reply = await _broker.WithToken(_broker.Issuer.TokenFor("root", more: more)).SendAsync("topics");
+
+        Assert.Equal(status, reply.Status);
+    }
+
     [Fact]
     public void All_sections_of_an_issuer_must_read_its_groups()
     {
