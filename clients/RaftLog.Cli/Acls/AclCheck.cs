@@ -62,8 +62,16 @@ internal sealed class AclCheck : Verb
                 "To add ACLs: raftlog acl add --help"
             );
 
-        // A request for all operations or names is denied if one of them is.
+        // As in Kafka, the cluster's permission to create or delete applies to every topic, despite its deny ACLs.
         StandardAcl? Decide(StandardAcl request, string host) =>
+            request is { Resource: AclResource.Topic, Operation: AclOperation.Create or AclOperation.Delete }
+            && DecideOne(request with { Resource = AclResource.Cluster, Name = StandardAcl.ClusterName }, host)
+                is { Permission: AclPermission.Allow } onCluster
+                ? onCluster
+                : DecideAll(request, host);
+
+        // A request for all operations or names is denied if one of them is.
+        StandardAcl? DecideAll(StandardAcl request, string host) =>
             acls.Where(each => each.Permission == AclPermission.Deny && each.Resource == request.Resource)
                 .Select(denial =>
                     request with

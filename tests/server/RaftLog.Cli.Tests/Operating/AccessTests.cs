@@ -72,6 +72,18 @@ public class AccessTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Check_allows_a_deletion_that_the_cluster_allows()
+    {
+        var scene = new CliScenario(live);
+        await scene.DoAsync("acl add --user alice --operation delete --cluster --yes");
+        await scene.DoAsync("acl add --user alice --operation all --topic orders --deny --yes");
+
+        var allowed = await scene.DoAsync("acl check --user alice --operation delete --topic orders");
+
+        Assert.Contains(" allowed ", allowed.Rows[1], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_first_wildcard_ACL_of_an_open_cluster_warns()
     {
         await using var open = await LiveCluster.StartAsync(1, allowsEveryoneIfNoAcl: true);
