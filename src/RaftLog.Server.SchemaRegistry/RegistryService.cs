@@ -256,7 +256,7 @@ internal sealed class RegistryService(
             {
                 Access = new SubjectAccess(request.Sender, authorizer, audit)
                 {
-                    Route = $"{request.Method} {route.Template}{(request.Flag("permanent") ? " permanently" : "")}",
+                    Route = $"{route.Template}{(request.Flag("permanent") ? " permanently" : "")}",
                 },
                 Store = Coordinator,
                 Workers = _workers,
