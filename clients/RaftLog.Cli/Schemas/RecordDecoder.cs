@@ -126,7 +126,7 @@ internal sealed class RecordDecoder(Invocation run, bool isEnabled) : IDisposabl
     {
         if (!_hasWarned)
             run.Terminal.WriteInfo(
-                $"Records that cannot be decoded are printed as stored. The first is {record.Topic}-{record.Partition}@{record.Offset}: {problem}"
+                $"Records that cannot be decoded are printed and searched as stored. The first is {record.Topic}-{record.Partition}@{record.Offset}: {problem}"
             );
         _hasWarned = true;
     }

@@ -190,7 +190,7 @@ public class SchemaTests(LiveCluster live)
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         while (!decoded.IsCompleted && await timer.WaitForNextTickAsync(ct))
             await ProduceAsync(schemaId: 2, value: 4);
-        Assert.Contains("printed as stored", await decoded, StringComparison.Ordinal);
+        Assert.Contains("printed and searched as stored", await decoded, StringComparison.Ordinal);
         await consume.InterruptAsync();
 
         async Task ProduceAsync(byte schemaId, int value) =>
