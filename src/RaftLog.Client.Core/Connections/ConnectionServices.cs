@@ -6,6 +6,7 @@ namespace RaftLog.Client.Connections;
 internal sealed record ConnectionServices(RaftLogClientOptions Options, PayloadPool Frames)
 {
     private long _produceThrottledUntil;
+    private bool _hasWarnedOfTicketCache;
 
     internal static string Version { get; } = typeof(ConnectionServices).Assembly.GetName().Version?.ToString(3) ?? "0";
 
@@ -24,6 +25,12 @@ internal sealed record ConnectionServices(RaftLogClientOptions Options, PayloadP
         && until > now
             ? Options.TimeProvider.GetElapsedTime(now, until)
             : TimeSpan.Zero;
+
+    internal void WarnOfSharedTicketCache()
+    {
+        if (!Interlocked.Exchange(ref _hasWarnedOfTicketCache, true))
+            SaslLog.TicketCacheShared(Options.LoggerFactory.CreateLogger("RaftLog.Client.Kerberos"));
+    }
 
     /// <summary>Two racing calls may keep the shorter time, which only ends a wait early.</summary>
     internal void NoteProduceThrottle(long until) =>

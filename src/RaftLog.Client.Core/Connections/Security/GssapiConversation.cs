@@ -8,7 +8,7 @@ namespace RaftLog.Client.Connections.Security;
 internal sealed class GssapiConversation(string service) : ISaslConversation, IDisposable
 {
     internal const string Remedy =
-        "Check the ticket with 'klist', and get one with 'kinit' or KRB5_CLIENT_KTNAME. KRB5_TRACE=/dev/stderr shows details.";
+        "Check the ticket with 'klist', and get one with 'kinit' or KRB5_CLIENT_KTNAME. If the broker's name is a DNS alias, set dns_canonicalize_hostname = false in krb5.conf. KRB5_TRACE=/dev/stderr shows details.";
 
     private const byte NoSecurityLayer = 1;
 
@@ -29,6 +29,13 @@ internal sealed class GssapiConversation(string service) : ISaslConversation, ID
     public string Mechanism => "GSSAPI";
 
     internal string NoResponseMessage => $"The KDC returned no ticket for {service}";
+
+    /// <summary>True if another process can put a ticket into the cache that the library prefers to the keytab.</summary>
+    internal static bool MayIgnoreKeytab =>
+        Keytab is not null && Environment.GetEnvironmentVariable("KRB5CCNAME") is null;
+
+    private static string? Keytab =>
+        Environment.GetEnvironmentVariable("KRB5_CLIENT_KTNAME")?.Replace("FILE:", "", StringComparison.Ordinal);
 
     public async ValueTask<byte[]> BeginAsync(CancellationToken ct)
     {
@@ -75,7 +82,9 @@ internal sealed class GssapiConversation(string service) : ISaslConversation, ID
         return status switch
         {
             NegotiateAuthenticationStatusCode.ContinueNeeded when ticket is not null => ticket,
-            NegotiateAuthenticationStatusCode.UnknownCredentials => throw new SaslException(
+
+            // With a keytab, an unreachable KDC has this status too.
+            NegotiateAuthenticationStatusCode.UnknownCredentials when !File.Exists(Keytab) => throw new SaslException(
                 "The process has no Kerberos ticket, or its ticket has expired."
             ),
             NegotiateAuthenticationStatusCode.CredentialsExpired => throw new SaslException(
@@ -89,7 +98,7 @@ internal sealed class GssapiConversation(string service) : ISaslConversation, ID
             _ => throw new CallFailedException(
                 new Problem(
                     ErrorCode.NetworkException,
-                    Detail: $"{NoResponseMessage} ({status}). The process's ticket has expired, or the KDC is unreachable or does not know that service. {Remedy}"
+                    Detail: $"{NoResponseMessage} ({status}). The process's ticket has expired, or the KDC is unreachable, rejects the keytab or does not know that service. {Remedy}"
                 ),
                 mayHaveArrived: false
             ),

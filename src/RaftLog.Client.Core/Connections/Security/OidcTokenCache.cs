@@ -101,7 +101,7 @@ internal sealed class OidcTokenCache(OidcEndpoint endpoint, RaftLogClientOptions
         }
 
         if (result.Problem is { } problem && CurrentBefore(ExpireAt) is not null)
-            OidcLog.RefreshFailed(_log, problem.Description);
+            SaslLog.RefreshFailed(_log, problem.Description);
         return result;
     }
 }
