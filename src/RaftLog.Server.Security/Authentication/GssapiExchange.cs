@@ -68,7 +68,7 @@ internal sealed class GssapiExchange(KerberosService service, Func<Func<SaslStep
 
     private SaslStep Accept(ReadOnlySpan<byte> token)
     {
-        var proof = _context.Accept(service.Keytab, service.Name, token);
+        var proof = _context.Accept(service, token);
         if (_context.IsAnonymous)
             return Fail("its ticket is anonymous");
         var (client, own) = _context.ReadPrincipals();

@@ -23,36 +23,50 @@ internal static unsafe partial class Gss
     /// <summary>1.2.840.113554.1.2.1.4</summary>
     private static ReadOnlySpan<byte> HostBasedServiceOid => [0x2A, 0x86, 0x48, 0x86, 0xF7, 0x12, 1, 2, 1, 4];
 
-    /// <summary>Opens the keys of a service, for any realm. The caller must release the result.</summary>
-    /// <param name="keytab">The file with the keys.</param>
-    /// <param name="service"><c>NAME@HOST</c>, or only the name for any host.</param>
-    /// <exception cref="GssException">The keytab has none.</exception>
-    internal static nint AcquireCredential(string keytab, string service)
+    /// <summary>1.2.840.113554.1.2.2.1</summary>
+    private static ReadOnlySpan<byte> PrincipalOid => [0x2A, 0x86, 0x48, 0x86, 0xF7, 0x12, 1, 2, 2, 1];
+
+    /// <summary>Resolves a name for Kerberos, which blocks on DNS if it is host-based.</summary>
+    /// <param name="text"><c>SERVICE@HOST</c> or <c>SERVICE</c> for any host if host-based, or else a principal.</param>
+    /// <param name="isHostBased">Selects the form.</param>
+    /// <exception cref="GssException">The name is invalid.</exception>
+    internal static GssName Resolve(string text, bool isHostBased)
     {
-        var serviceBytes = Encoding.UTF8.GetBytes(service);
+        var bytes = Encoding.UTF8.GetBytes(text);
+        var typeOid = isHostBased ? HostBasedServiceOid : PrincipalOid;
         fixed (
-            byte* text = serviceBytes,
-                nameType = HostBasedServiceOid,
-                mechanism = KerberosOid,
+            byte* characters = bytes,
+                nameType = typeOid,
+                mechanism = KerberosOid
+        )
+        {
+            var type = new Oid((uint)typeOid.Length, (nint)nameType);
+            Check(ImportName(out var minor, new((nuint)bytes.Length, (nint)characters), type, out var imported), minor);
+            using (imported)
+            {
+                var kerberos = new Oid((uint)KerberosOid.Length, (nint)mechanism);
+                Check(CanonicalizeName(out minor, imported, kerberos, out var name), minor);
+                return name;
+            }
+        }
+    }
+
+    /// <summary>Opens the keys of a service. The caller must release the result.</summary>
+    /// <exception cref="GssException">The keytab has none.</exception>
+    internal static nint AcquireCredential(string keytab, GssName service)
+    {
+        fixed (
+            byte* mechanism = KerberosOid,
                 key = "keytab"u8,
                 value = Encoding.UTF8.GetBytes($"FILE:{keytab}\0")
         )
         {
-            var type = new Oid((uint)HostBasedServiceOid.Length, (nint)nameType);
-            Check(ImportName(out var minor, new((nuint)serviceBytes.Length, (nint)text), type, out var name), minor);
-            try
-            {
-                var kerberos = new Oid((uint)KerberosOid.Length, (nint)mechanism);
-                var entry = stackalloc nint[] { (nint)key, (nint)value };
-                var (mechanisms, store) = (new Sequence(1, (nint)(&kerberos)), new Oid(1, (nint)entry));
-                var major = AcquireFrom(out minor, name, 0, mechanisms, AcceptUsage, store, out var credential, 0, 0);
-                Check(major, minor);
-                return credential;
-            }
-            finally
-            {
-                _ = ReleaseName(out _, ref name);
-            }
+            var kerberos = new Oid((uint)KerberosOid.Length, (nint)mechanism);
+            var entry = stackalloc nint[] { (nint)key, (nint)value };
+            var (mechanisms, store) = (new Sequence(1, (nint)(&kerberos)), new Oid(1, (nint)entry));
+            var major = AcquireFrom(out var minor, service, 0, mechanisms, AcceptUsage, store, out var keys, 0, 0);
+            Check(major, minor);
+            return keys;
         }
     }
 
@@ -151,10 +165,13 @@ internal static unsafe partial class Gss
     [LibraryImport(Library, EntryPoint = "gss_release_cred")]
     internal static partial uint ReleaseCredential(out uint minor, ref nint credential);
 
+    [LibraryImport(Library, EntryPoint = "gss_release_name")]
+    internal static partial uint ReleaseName(out uint minor, ref nint name);
+
     [LibraryImport(Library, EntryPoint = "gss_acquire_cred_from")]
     private static partial uint AcquireFrom(
         out uint minor,
-        nint name,
+        GssName name,
         uint lifetime,
         in Sequence mechanisms,
         int usage,
@@ -165,7 +182,10 @@ internal static unsafe partial class Gss
     );
 
     [LibraryImport(Library, EntryPoint = "gss_import_name")]
-    private static partial uint ImportName(out uint minor, in Sequence text, in Oid type, out nint name);
+    private static partial uint ImportName(out uint minor, in Sequence text, in Oid type, out GssName name);
+
+    [LibraryImport(Library, EntryPoint = "gss_canonicalize_name")]
+    private static partial uint CanonicalizeName(out uint minor, GssName name, in Oid mechanism, out GssName result);
 
     [LibraryImport(Library, EntryPoint = "gss_display_name")]
     private static partial uint DisplayName(out uint minor, nint name, out Sequence text, nint type);
@@ -179,9 +199,6 @@ internal static unsafe partial class Gss
         ref uint more,
         out Sequence text
     );
-
-    [LibraryImport(Library, EntryPoint = "gss_release_name")]
-    private static partial uint ReleaseName(out uint minor, ref nint name);
 
     [LibraryImport(Library, EntryPoint = "gss_release_buffer")]
     private static partial uint ReleaseBuffer(out uint minor, ref Sequence buffer);

@@ -11,9 +11,9 @@ internal sealed unsafe class GssContext() : SafeHandleZeroOrMinusOneIsInvalid(ow
     /// <summary>Verifies the client's ticket, and returns the reply, if any. Blocks on the keytab.</summary>
     /// <remarks>The keytab is read each time, so a rotation takes effect at once.</remarks>
     /// <exception cref="IOException">The keytab has no readable key of the service.</exception>
-    internal byte[] Accept(string keytab, string service, ReadOnlySpan<byte> token)
+    internal byte[] Accept(KerberosService service, ReadOnlySpan<byte> token)
     {
-        var credential = OpenKeytab(keytab, service);
+        var credential = OpenKeytab(service);
         try
         {
             fixed (byte* bytes = token)
@@ -77,15 +77,15 @@ internal sealed unsafe class GssContext() : SafeHandleZeroOrMinusOneIsInvalid(ow
 
     protected override bool ReleaseHandle() => Gss.DeleteContext(out _, ref handle, 0) == Gss.Complete;
 
-    private static nint OpenKeytab(string keytab, string service)
+    private static nint OpenKeytab(KerberosService service)
     {
         try
         {
-            return Gss.AcquireCredential(keytab, service);
+            return Gss.AcquireCredential(service.Keytab, service.Acceptor);
         }
         catch (GssException e)
         {
-            throw new IOException($"the keytab {keytab} has no readable key of {service}: {e.Message}", e);
+            throw new IOException($"the keytab {service.Keytab} has no readable key of {service.Name}: {e.Message}", e);
         }
     }
 }

@@ -5,8 +5,9 @@ namespace RaftLog.Server.Security.Kerberos;
 /// <summary>A listener's Kerberos service.</summary>
 /// <param name="Keytab">The file with the service's keys.</param>
 /// <param name="Name">The first component of the service's principals.</param>
+/// <param name="Acceptor">The service on any host. It is resolved once, because that needs DNS.</param>
 /// <param name="Rules">Maps the clients' principals to users.</param>
-internal sealed record KerberosService(string Keytab, string Name, KerberosNameRules Rules)
+internal sealed record KerberosService(string Keytab, string Name, GssName Acceptor, KerberosNameRules Rules)
 {
     /// <summary>The realm of the rule <c>DEFAULT</c>; null for that of the key for which a ticket was issued.</summary>
     internal string? Realm { get; private init; }
@@ -14,14 +15,16 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
     /// <summary>The user that no ticket may map to, or null.</summary>
     internal ReservedUser? ReservedUser { get; init; }
 
-    /// <summary>True if the keytab now has a readable key of the service.</summary>
-    /// <param name="host">The host of the key's principal; null for any.</param>
-    internal bool HasKey(string? host = null)
+    /// <summary>True if the keytab has a key for a host, under that name or under its canonical one. Blocks.</summary>
+    internal bool HasKeyFor(string host)
     {
         try
         {
-            RequireKey(Keytab, host is null ? Name : $"{Name}@{host}");
-            return true;
+            using var canonical = Gss.Resolve($"{Name}@{host}", isHostBased: true);
+            if (HasKey(canonical))
+                return true;
+            using var literal = Gss.Resolve($"{Name}/{host}", isHostBased: false);
+            return HasKey(literal);
         }
         catch (GssException)
         {
@@ -29,9 +32,9 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
         }
     }
 
-    /// <summary>Returns the reason why every new client would now fail, or null.</summary>
+    /// <summary>Returns the reason why every new client would now fail, or null. Blocks.</summary>
     internal string? FindProblem() =>
-        !HasKey() ? $"the keytab {Keytab} has no readable key of its service"
+        !HasKey(Acceptor) ? $"the keytab {Keytab} has no readable key of its service"
         : FindUnwritableReplayCache() is { } folder ? $"the replay cache in {folder} cannot be written"
         : null;
 
@@ -44,12 +47,16 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
         var keytab = Path.GetFullPath(options.Keytab!);
         try
         {
-            RequireKey(keytab, options.ServiceName);
+            var acceptor = Gss.Resolve(options.ServiceName, isHostBased: true);
+            RequireKey(keytab, acceptor);
             if (FindUnwritableReplayCache() is { } folder)
                 throw new BrokerStartException(
                     $"{section}: Kerberos cannot write its replay cache in {folder}. Set the variable KRB5RCACHEDIR to a writable folder."
                 );
-            return new(keytab, options.ServiceName, new(options.PrincipalRules)) { Realm = DefaultRealm.Read() };
+            return new(keytab, options.ServiceName, acceptor, new(options.PrincipalRules))
+            {
+                Realm = DefaultRealm.Read(),
+            };
         }
         catch (GssException e)
         {
@@ -67,7 +74,20 @@ internal sealed record KerberosService(string Keytab, string Name, KerberosNameR
         }
     }
 
-    private static void RequireKey(string keytab, string service)
+    private bool HasKey(GssName service)
+    {
+        try
+        {
+            RequireKey(Keytab, service);
+            return true;
+        }
+        catch (GssException)
+        {
+            return false;
+        }
+    }
+
+    private static void RequireKey(string keytab, GssName service)
     {
         var credential = Gss.AcquireCredential(keytab, service);
         _ = Gss.ReleaseCredential(out _, ref credential);

@@ -8,7 +8,7 @@ internal interface IUnboundEndpoints : IAsyncDisposable
     /// <summary>Returns the listeners that offer OAUTHBEARER, but have no signing keys.</summary>
     List<string> ListenersWithoutKeys();
 
-    /// <summary>Returns the reasons why a listener's Kerberos authentication now fails.</summary>
+    /// <summary>Returns the reasons why a listener's Kerberos authentication fails. Does not block.</summary>
     List<string> KerberosProblems();
 
     /// <summary>Binds every address and transfers ownership of the server to the result.</summary>

@@ -42,6 +42,7 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
     private readonly List<ListenAddress> _addresses;
     private readonly List<ListenerTls?> _tls = [];
     private readonly List<SaslListenerSettings?> _sasl;
+    private readonly KerberosMonitor? _kerberos;
     private readonly ListenerTls? _adminTls;
     private readonly ConnectionLimiter _adminConnections;
     private readonly ConnectionLimiter _waitingConnections;
@@ -94,6 +95,8 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
         _peerAddress?.EndPoint.IsPolled = SocketTransport.AllowsInlineCompletions;
         var reserved = ReservedUserOf(options.Security, metrics.Access, logger);
         _sasl = [.. options.Listeners.Select((each, i) => SaslListenerSettings.Of(each, i, reserved, time, logger))];
+        if (_sasl.Select(static each => each?.Kerberos).OfType<KerberosService>().ToList() is [_, ..] kerberos)
+            _kerberos = new(kerberos, time);
         foreach (var listener in options.Listeners)
             _tls.Add(ListenerTls.Open(listener, _tls.Count, metrics.Certificates.Expire, time, logger));
         if (options.Admin.Tls.Certificate is not null)
@@ -144,8 +147,7 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
                 .Select(static each => each.Name),
         ];
 
-    public List<string> KerberosProblems() =>
-        [.. _sasl.Select(static each => each?.Kerberos?.FindProblem()).OfType<string>().Distinct()];
+    public List<string> KerberosProblems() => _kerberos?.Problems ?? [];
 
     public async Task<Endpoints> BindAsync(IPeerNetwork? network, CancellationToken cancellationToken)
     {
@@ -163,7 +165,7 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
         {
             if (_tls[i]?.MatchesHostname(advertised[i].Host) == false)
                 ServerLog.CertificateForOthers(logger, advertised[i].Listener, advertised[i].Host, i);
-            if (_sasl[i]?.Kerberos is { } kerberos && !kerberos.HasKey(advertised[i].Host))
+            if (_sasl[i]?.Kerberos is { } kerberos && !kerberos.HasKeyFor(advertised[i].Host))
                 ServerLog.KeytabForOthers(logger, advertised[i].Listener, advertised[i].Host, kerberos.Name);
         }
 
@@ -212,7 +214,7 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
 
     /// <summary>The file watchers, which live as long as the sockets.</summary>
     private IEnumerable<IDisposable?> Owned() =>
-        [.. _tls, .. _sasl.Select(static rules => rules?.Tokens), _access.BearerTokens];
+        [.. _tls, .. _sasl.Select(static rules => rules?.Tokens), _kerberos, _access.BearerTokens];
 
     private static ReservedUser? ReservedUserOf(SecurityOptions security, AccessMetrics metrics, ILogger logger) =>
         AuthorizationChecks.PasswordOnlyUserOf(security) is { } name

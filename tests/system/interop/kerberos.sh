@@ -137,11 +137,11 @@ check "a rotated keytab serves new and earlier tickets, without a restart" rotat
 has_empty_keytab() {
   mv "$work/broker.keytab" "$work/good.keytab" && : >"$work/broker.keytab" &&
     rejects NETWORK_EXCEPTION raftlog topic list && soon grep -q 'broker.keytab has no readable key' "$work/broker.log" &&
-    expect 'keytab .* has no readable key' curl -s "$admin_url/readyz?verbose" &&
+    soon expect 'keytab .* has no readable key' curl -s "$admin_url/readyz?verbose" &&
     mv "$work/good.keytab" "$work/broker.keytab" && raftlog topic list
 }
 health_reports() {
-  rejects "Kerberos authentication fails on broker.* $1" "$cli" cluster health -b "$bootstrap" --admin-url "$admin_url" \
+  soon rejects "Kerberos authentication fails on broker.* $1" "$cli" cluster health -b "$bootstrap" --admin-url "$admin_url" \
     --sasl-user admin --sasl-password-file "$work/password"
 }
 health_names_keytab() {
@@ -182,4 +182,7 @@ has_expired() {
   sign_in anna -l 10m && kvno $service && rejects 'ticket has expired' faketime -f +20m "$cli" topic list -b "$bootstrap" --sasl-mechanism GSSAPI --timeout 3s
 }
 check "an expired ticket is named as the cause" has_expired
+
+awaits_kdc() { stop kdc; KRB5_CLIENT_KTNAME=$work/anna.keytab KRB5CCNAME=MEMORY:cli rejects 'the KDC is unreachable' raftlog topic list; }
+check "a client with a keytab retries a KDC that is down at its start" awaits_kdc
 finish

@@ -1,0 +1,32 @@
+namespace RaftLog.Server.Security.Kerberos;
+
+/// <summary>
+/// Checks the files of the listeners' Kerberos services in the background, because they can hang, and the health is
+/// also evaluated on socket threads. Thread-safe.
+/// </summary>
+internal sealed class KerberosMonitor : IDisposable
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+    private readonly PeriodicTimer _timer;
+    private volatile List<string> _problems = [];
+
+    /// <param name="services">The services, which the start has checked.</param>
+    /// <param name="time">The clock for the interval.</param>
+    internal KerberosMonitor(List<KerberosService> services, TimeProvider time)
+    {
+        _timer = new(Interval, time);
+        _ = WatchAsync(services);
+    }
+
+    /// <summary>The reasons why every new client of a listener fails, as of the last check.</summary>
+    internal List<string> Problems => _problems;
+
+    public void Dispose() => _timer.Dispose();
+
+    private async Task WatchAsync(List<KerberosService> services)
+    {
+        while (await _timer.WaitForNextTickAsync())
+            _problems = [.. services.Select(static each => each.FindProblem()).OfType<string>().Distinct()];
+    }
+}
