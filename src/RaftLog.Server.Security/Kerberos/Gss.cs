@@ -27,7 +27,7 @@ internal static unsafe partial class Gss
     private static ReadOnlySpan<byte> PrincipalOid => [0x2A, 0x86, 0x48, 0x86, 0xF7, 0x12, 1, 2, 2, 1];
 
     /// <summary>Resolves a name for Kerberos, which blocks on DNS if it is host-based.</summary>
-    /// <param name="text"><c>SERVICE@HOST</c> or <c>SERVICE</c> for any host if host-based, or else a principal.</param>
+    /// <param name="text">A principal, or if host-based, <c>SERVICE@HOST</c> or <c>SERVICE</c>.</param>
     /// <param name="isHostBased">Selects the form.</param>
     /// <exception cref="GssException">The name is invalid.</exception>
     internal static GssName Resolve(string text, bool isHostBased)

@@ -11,9 +11,7 @@ internal sealed class KerberosMonitor : IDisposable
     private readonly PeriodicTimer _timer;
     private volatile List<string> _problems = [];
 
-    /// <param name="services">The services, which the start has checked.</param>
-    /// <param name="time">The clock for the interval.</param>
-    internal KerberosMonitor(List<KerberosService> services, TimeProvider time)
+    private KerberosMonitor(List<KerberosService> services, TimeProvider time)
     {
         _timer = new(Interval, time);
         _ = WatchAsync(services);
@@ -21,6 +19,10 @@ internal sealed class KerberosMonitor : IDisposable
 
     /// <summary>The reasons why every new client of a listener fails, as of the last check.</summary>
     internal List<string> Problems => _problems;
+
+    /// <summary>Returns null if no listener has a service.</summary>
+    internal static KerberosMonitor? Start(IEnumerable<KerberosService?> services, TimeProvider time) =>
+        services.OfType<KerberosService>().ToList() is [_, ..] watched ? new(watched, time) : null;
 
     public void Dispose() => _timer.Dispose();
 

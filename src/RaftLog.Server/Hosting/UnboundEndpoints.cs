@@ -95,8 +95,7 @@ internal sealed class UnboundEndpoints : IUnboundEndpoints
         _peerAddress?.EndPoint.IsPolled = SocketTransport.AllowsInlineCompletions;
         var reserved = ReservedUserOf(options.Security, metrics.Access, logger);
         _sasl = [.. options.Listeners.Select((each, i) => SaslListenerSettings.Of(each, i, reserved, time, logger))];
-        if (_sasl.Select(static each => each?.Kerberos).OfType<KerberosService>().ToList() is [_, ..] kerberos)
-            _kerberos = new(kerberos, time);
+        _kerberos = KerberosMonitor.Start(_sasl.Select(static each => each?.Kerberos), time);
         foreach (var listener in options.Listeners)
             _tls.Add(ListenerTls.Open(listener, _tls.Count, metrics.Certificates.Expire, time, logger));
         if (options.Admin.Tls.Certificate is not null)

@@ -30,7 +30,7 @@ internal sealed class GssapiConversation(string service) : ISaslConversation, ID
 
     internal string NoResponseMessage => $"The KDC returned no ticket for {service}";
 
-    /// <summary>True if another process can put a ticket into the cache that the library prefers to the keytab.</summary>
+    /// <summary>True if the account's shared ticket cache, which the library prefers, can hide the keytab.</summary>
     internal static bool MayIgnoreKeytab =>
         Keytab is not null && Environment.GetEnvironmentVariable("KRB5CCNAME") is null;
 
