@@ -38,8 +38,8 @@ internal sealed record OutboxRecord
     /// <summary>The reason for the record's last rejection, if any.</summary>
     internal required string? Error { get; init; }
 
-    /// <summary>True if some record of this key is held.</summary>
-    internal required bool IsKeyHeld { get; init; }
+    /// <summary>True if the table has a held record.</summary>
+    internal required bool IsAnyKeyHeld { get; init; }
 
     /// <summary>A record without a key is ordered with no other. A collision only couples two keys.</summary>
     internal static long HashOf(string topic, byte[]? key, Guid id)

@@ -139,6 +139,22 @@ internal sealed class OutboxTable(DbContext context)
     internal Task<List<OutboxRecord>> ReadHeldAsync(long afterKeyHash, long bytesMax, CancellationToken ct) =>
         ReadAsync(Rows.Where(row => Property<long>(row, Hold) > afterKeyHash), bytesMax, ct);
 
+    /// <summary>
+    /// Returns the hashes of those records' keys that have a held record. No query may run a subquery for each row: the
+    /// table is usually empty, so its plan can scan a backlog each time.
+    /// </summary>
+    internal async Task<HashSet<long>> ReadHeldKeysAsync(List<OutboxRecord> records, CancellationToken ct)
+    {
+        if (!records.Exists(static each => each.IsAnyKeyHeld))
+            return [];
+        var hashes = records.Select(static each => each.KeyHash).Distinct().ToList();
+        return await Rows.Select(static row => Property<long>(row, Hold))
+            .Where(hold => hashes.Contains(hold))
+            .Distinct()
+            .ToHashSetAsync(ct)
+            .ConfigureAwait(false);
+    }
+
     internal Task HoldAsync(IReadOnlyCollection<OutboxRecord> records, CancellationToken ct) =>
         ChangeAsync(records, static sql => $"{sql.Column(Hold)} = {sql.Column(KeyHash)}", ct);
 
@@ -255,10 +271,7 @@ internal sealed class OutboxTable(DbContext context)
         return
         [
             .. from each in batch.TakeWhile(each => each.Size <= InlineBytesMax || whole.ContainsKey(each.Sequence))
-            select whole.GetValueOrDefault(each.Sequence, each) with
-            {
-                IsKeyHeld = each.IsKeyHeld,
-            },
+            select whole.GetValueOrDefault(each.Sequence, each),
         ];
     }
 
@@ -276,7 +289,6 @@ internal sealed class OutboxTable(DbContext context)
     private IQueryable<OutboxRecord> Select(IQueryable<Row> rows, int bytesMax)
     {
         var all = Rows;
-        var isMySql = context.IsMySql();
         return rows.Select(row => new OutboxRecord
         {
             Sequence = Property<long>(row, Sequence),
@@ -291,15 +303,7 @@ internal sealed class OutboxTable(DbContext context)
             Partitioner = Property<int>(row, Partitioner),
             TimestampMs = Property<long?>(row, TimestampMs),
             Error = Property<string?>(row, Error),
-
-            // For EXISTS, PostgreSQL scans the table if most rows have the same value, so the order forces the index.
-            // For that form, MariaDB scans the whole index for each row.
-            IsKeyHeld = isMySql
-                ? all.Any(other => Property<long>(other, Hold) == Property<long>(row, KeyHash))
-                : all.Select(other => Property<long>(other, Hold))
-                    .Where(hold => hold >= Property<long>(row, KeyHash))
-                    .OrderBy(hold => hold)
-                    .FirstOrDefault() == Property<long>(row, KeyHash),
+            IsAnyKeyHeld = all.Max(static other => (long?)Property<long>(other, Hold)) > 0,
         });
     }
 }

@@ -70,9 +70,10 @@ internal sealed class RelayTerm(
         var batch = await _table.ReadNewAsync(sender.BytesMax, ct).ConfigureAwait(false);
         if (batch.Count == 0)
             return false;
+        var heldKeys = await _table.ReadHeldKeysAsync(batch, ct).ConfigureAwait(false);
         var (held, rest) = (
-            batch.FindAll(static each => each.IsKeyHeld),
-            batch.FindAll(static each => !each.IsKeyHeld)
+            batch.FindAll(each => heldKeys.Contains(each.KeyHash)),
+            batch.FindAll(each => !heldKeys.Contains(each.KeyHash))
         );
         for (var rejections = 1; rest.Count > 0; rejections++)
         {
