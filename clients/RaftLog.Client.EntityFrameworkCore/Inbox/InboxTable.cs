@@ -103,11 +103,15 @@ internal sealed class InboxTable(DbContext context)
     /// <summary>Deletes old marks, in statements that are short enough for a command's timeout.</summary>
     internal async Task DeleteAsync(long beforeMs, CancellationToken ct)
     {
-        var oldest = Rows.Where(row => Property<long>(row, HandledAtMs) < beforeMs)
-            .OrderBy(static row => Property<long>(row, HandledAtMs))
+        // MySQL has no DELETE with a limited subquery.
+        var oldest = Rows.Select(static row => (long?)Property<long>(row, HandledAtMs))
+            .Where(atMs => atMs < beforeMs)
+            .OrderBy(static atMs => atMs)
             .Take(RowsPerDeletion);
-        while (await oldest.AnyAsync(ct).ConfigureAwait(false))
-            await oldest.ExecuteDeleteAsync(ct).ConfigureAwait(false);
+        while (await oldest.MaxAsync(ct).ConfigureAwait(false) is { } lastMs)
+            await Rows.Where(row => Property<long>(row, HandledAtMs) <= lastMs)
+                .ExecuteDeleteAsync(ct)
+                .ConfigureAwait(false);
     }
 
     private static Guid IdOf(string group, in ConsumedRecord<byte[], byte[]> record, string failures)
