@@ -7,6 +7,11 @@ namespace RaftLog.Client.EntityFrameworkCore;
 /// <summary>The differences between databases that this package has to know.</summary>
 internal static class Providers
 {
+    private const int MySqlDiskFull = 1021,
+        MySqlTableFull = 1114,
+        MySqlLockTimeout = 1205,
+        MySqlStatementTimeout = 3024;
+
     /// <summary>Only the driver's own exception type has this code as a number.</summary>
     private const string SqliteDiskFull = "SQLite Error 13:";
 
@@ -29,7 +34,11 @@ internal static class Providers
     internal static bool IsTransient(this DbContext context, DbException error) =>
         error is { IsTransient: true } or { SqlState: "57014" or "70100" }
         || IsConflict(error)
-        || error.Data["Server Error Code"] is 1205
+        || error.Data["Server Error Code"]
+            is MySqlDiskFull
+                or MySqlTableFull
+                or MySqlLockTimeout
+                or MySqlStatementTimeout
         || SqlServerNumberOf(error) == "-2"
         || error.Message.StartsWith(SqliteDiskFull, StringComparison.Ordinal)
         || WouldRetry(context.Database.CreateExecutionStrategy(), error);

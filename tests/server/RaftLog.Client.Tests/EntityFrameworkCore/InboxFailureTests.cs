@@ -224,6 +224,7 @@ public class InboxFailureTests
     [InlineData("busy")]
     [InlineData("conflict")]
     [InlineData("full")]
+    [InlineData("full in MySQL")]
     public async Task A_conflict_or_a_transient_error_uses_up_no_attempt(string error)
     {
         await using var scene = await Scene.StartAsync();
@@ -240,6 +241,7 @@ public class InboxFailureTests
                         {
                             "busy" => new Scene.BusyException(),
                             "conflict" => new DbUpdateConcurrencyException(),
+                            "full in MySQL" => new SqliteException("", 0) { Data = { ["Server Error Code"] = 1114 } },
                             _ => new SqliteException("SQLite Error 13: 'database or disk is full'.", 13),
                         }
                     ),
