@@ -26,6 +26,7 @@ internal sealed class ProgressGuard(
     private readonly Dictionary<OwnedPartition, ProgressKey> _compared = [];
     private TaskCompletionSource _loss = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Backoff? _backoff;
+    private bool _isFailing;
 
     internal IProgressStore Store => store;
 
@@ -67,6 +68,7 @@ internal sealed class ProgressGuard(
         {
             // Middleware may choose each record's database, and the default one may lack the table.
             HandlerLog.ProgressNotStored(log, handler, e.GetBaseException().Message);
+            _isFailing = true;
         }
     }
 
@@ -74,7 +76,7 @@ internal sealed class ProgressGuard(
     internal async Task TryWriteAsync()
     {
         using var limit = new CancellationTokenSource(HandlerService.FinalCleanupTimeout, Time);
-        await LockAsync(ct => WriteAsync([], ct), limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await WriteOrWarnAsync(limit.Token).ConfigureAwait(false);
     }
 
     private static string? ClusterOf(OwnedPartition partition) =>
@@ -85,14 +87,23 @@ internal sealed class ProgressGuard(
             ? key
             : new(ClusterOf(partition) ?? client.ClusterId ?? "", partition.Id.Name);
 
-    /// <summary>The attempts report an outage of the database.</summary>
     private async Task WritePeriodicallyAsync(CancellationToken ct)
     {
         while (true)
         {
             await Task.Delay(Interval, Time, ct).ConfigureAwait(false);
-            await LockAsync(token => WriteAsync([], token), ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await WriteOrWarnAsync(ct).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Warns once until a write succeeds. The attempts may not fail, because they update no row.</summary>
+    private async Task WriteOrWarnAsync(CancellationToken ct)
+    {
+        var write = LockAsync(token => WriteAsync([], token), ct);
+        await write.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (write.Exception is { } failure && !_isFailing && !ct.IsCancellationRequested)
+            HandlerLog.ProgressNotStored(log, handler, failure.GetBaseException().Message);
+        _isFailing = write.IsFaulted;
     }
 
     private async Task WriteAsync(List<OwnedPartition> assigned, CancellationToken ct)

@@ -147,6 +147,23 @@ public class InboxFailureTests
     }
 
     [Fact]
+    public async Task A_failed_write_of_the_progress_is_logged()
+    {
+        Assert.SkipWhen(Scene.HasServer, "uses SQLite");
+        await using var scene = await Scene.StartAsync();
+        await scene.ExecuteAsync(
+            "CREATE TRIGGER Deny BEFORE UPDATE ON RaftLogInbox BEGIN SELECT RAISE(ABORT, 'no updates'); END"
+        );
+        await SendAsync(scene, "last");
+        var host = await StartAsync(scene);
+        await scene.EffectsUntilAsync("last");
+
+        await host.StopAsync(Ct);
+
+        Assert.Contains(scene.Logs.Lines, static line => line.Text.Contains("no updates", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Middleware_may_choose_the_database_if_the_default_one_lacks_the_table()
     {
         await using var scene = await Scene.StartAsync();
