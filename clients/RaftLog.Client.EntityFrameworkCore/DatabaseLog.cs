@@ -45,7 +45,7 @@ internal static partial class DatabaseLog
     [LoggerMessage(
         411,
         LogLevel.Warning,
-        "Inbox of {Context} saves without calling {Interceptor}, which has only {Method}. Any events that it collects are lost in handlers. Add the other method, or set InboxOptions.SavesSynchronously"
+        "Inbox of {Context} saves without calling {Method}, so any events that it collects are lost in handlers. Add its synchronous or asynchronous form, or set InboxOptions.SavesSynchronously"
     )]
-    internal static partial void InterceptorBypassed(ILogger logger, string context, string interceptor, string method);
+    internal static partial void MethodBypassed(ILogger logger, string context, string method);
 }

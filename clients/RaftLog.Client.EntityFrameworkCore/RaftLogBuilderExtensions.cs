@@ -215,7 +215,7 @@ public static class RaftLogBuilderExtensions
                     PrepareAsync = () =>
                         database.UseAsync(context =>
                         {
-                            SaveMethod.WarnOfBypassedInterceptors(context, options, database);
+                            SaveMethod.WarnOfBypassedMethods(context, options, database);
                             return ContextLifetime.CheckAsync<TContext>(services, root, "the inbox");
                         }),
                     Registration = $"AddInbox<{name}>",

@@ -107,6 +107,18 @@ public class InboxSetupTests
         );
     }
 
+    [Fact]
+    public async Task An_override_that_the_inbox_bypasses_is_named_although_its_base_class_has_both_forms()
+    {
+        await using var scene = await Scene.StartAsync();
+
+        await StartAsync(scene, b => b.AddInbox<Derived>().Services.AddDbContext<Derived>(scene.UseDatabase));
+
+        Assert.Contains(scene.Logs.Lines, static line =>
+            line.Text.Contains("Derived.SaveChanges,", StringComparison.Ordinal)
+        );
+    }
+
     /// <summary>
     /// Sends one record, and starts a handler that adds its effect and then throws any given exception.
     /// </summary>
@@ -137,6 +149,21 @@ public class InboxSetupTests
     internal sealed class Other(DbContextOptions<Other> options) : DbContext(options)
     {
         protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddInboxTable();
+    }
+
+    internal abstract class Audited(DbContextOptions options) : DbContext(options)
+    {
+        public override int SaveChanges() => base.SaveChanges(acceptAllChangesOnSuccess: true);
+
+        public override Task<int> SaveChangesAsync(CancellationToken cancellationToken = default) =>
+            base.SaveChangesAsync(acceptAllChangesOnSuccess: true, cancellationToken);
+
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddInboxTable();
+    }
+
+    internal sealed class Derived(DbContextOptions<Derived> options) : Audited(options)
+    {
+        public override int SaveChanges() => SaveChanges(acceptAllChangesOnSuccess: true);
     }
 
     internal sealed class RetryOnce : IHandlerMiddleware
