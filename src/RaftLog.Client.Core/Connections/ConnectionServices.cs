@@ -6,7 +6,7 @@ namespace RaftLog.Client.Connections;
 internal sealed record ConnectionServices(RaftLogClientOptions Options, PayloadPool Frames)
 {
     private long _produceThrottledUntil;
-    private bool _hasWarnedOfTicketCache;
+    private int _ticketCacheWarnings;
 
     internal static string Version { get; } = typeof(ConnectionServices).Assembly.GetName().Version?.ToString(3) ?? "0";
 
@@ -28,7 +28,7 @@ internal sealed record ConnectionServices(RaftLogClientOptions Options, PayloadP
 
     internal void WarnOfSharedTicketCache()
     {
-        if (!Interlocked.Exchange(ref _hasWarnedOfTicketCache, true))
+        if (Interlocked.Exchange(ref _ticketCacheWarnings, 1) == 0)
             SaslLog.TicketCacheShared(Options.LoggerFactory.CreateLogger("RaftLog.Client.Kerberos"));
     }
 
