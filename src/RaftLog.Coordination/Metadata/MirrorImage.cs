@@ -56,16 +56,25 @@ public sealed record MirrorImage(string Source, string ClusterId)
 
     /// <summary>
     /// True if this cluster's default serves a topic as well as the source's does. Smaller segments only apply the
-    /// retention limits more exactly.
+    /// retention limits more exactly, if they hold the largest batch.
     /// </summary>
-    public static bool ServesAsWell(string name, string? own, string? source) =>
-        own == source
-        || (
-            (name == TopicConfigs.SegmentBytes || name == TopicConfigs.SegmentMs)
-            && long.TryParse(own, CultureInfo.InvariantCulture, out var ours)
-            && long.TryParse(source, CultureInfo.InvariantCulture, out var theirs)
-            && ours < theirs
-        );
+    /// <param name="name">The topic config.</param>
+    /// <param name="own">This cluster's default.</param>
+    /// <param name="sourceValueOf">Returns a topic config's value at the source, or null.</param>
+    public static bool ServesAsWell(string name, string? own, Func<string, string?> sourceValueOf)
+    {
+        var isSmaller = NumberOf(own) < NumberOf(sourceValueOf(name));
+        return own == sourceValueOf(name)
+            || (isSmaller && name == TopicConfigs.SegmentMs)
+            || (
+                isSmaller
+                && name == TopicConfigs.SegmentBytes
+                && NumberOf(own) >= NumberOf(sourceValueOf(TopicConfigs.MaxMessageBytes))
+            );
+
+        static long? NumberOf(string? text) =>
+            long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
+    }
 
     /// <summary>False for the configs that describe one cluster's object store or brokers.</summary>
     public static bool FollowsConfig(string name) =>

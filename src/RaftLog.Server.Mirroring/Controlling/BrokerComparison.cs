@@ -71,7 +71,7 @@ internal sealed class BrokerComparison(SourceCluster source, MirrorServices serv
             var (theirs, ours) = (DefaultOf(name, source), DefaultOf(name, own));
             var isHarmless = name.StartsWith("retention.", StringComparison.Ordinal)
                 ? LimitOf(ours) >= LimitOf(theirs)
-                : MirrorImage.ServesAsWell(name, ours, theirs);
+                : MirrorImage.ServesAsWell(name, ours, each => DefaultOf(each, source));
             if (theirs is not null && !isHarmless)
                 yield return $"{name}={theirs}";
         }

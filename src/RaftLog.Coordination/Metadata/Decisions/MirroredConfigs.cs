@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
@@ -16,7 +17,7 @@ internal sealed class MirroredConfigs(MetadataImage image, ConfigLookup lookup)
     {
         var wanted = current.RemoveRange(current.Keys.Where(MirrorImage.FollowsConfig));
         List<(SourceConfig, string)> rejected = [];
-        foreach (var config in source.Configs.Where(IsCopied))
+        foreach (var config in source.Configs.Where(each => IsCopied(each, source)))
         {
             var reason = TopicConfigRules.Check(
                 MetadataImage.NoConfigs.Add(config.Name, config.Value),
@@ -28,6 +29,11 @@ internal sealed class MirroredConfigs(MetadataImage image, ConfigLookup lookup)
                 rejected.Add((config, reason));
         }
 
+        rejected.AddRange(
+            from config in source.Configs
+            where StopsUploads(config, current)
+            select (config, "this cluster's default keeps the topic out of its backup. Set the config on the copy")
+        );
         wanted = TieringConfigRules.WithLocalRetentionCapped(wanted);
         var changes =
             from name in current.Keys.Union(wanted.Keys)
@@ -36,9 +42,19 @@ internal sealed class MirroredConfigs(MetadataImage image, ConfigLookup lookup)
         return ([.. changes], [.. rejected]);
     }
 
-    private bool IsCopied(SourceConfig config) =>
+    /// <summary>True if the source's topic has opted in to uploads, and the copy has not decided.</summary>
+    private bool StopsUploads(SourceConfig config, ImmutableSortedDictionary<string, string> current) =>
+        config is { IsOverride: true, Value: "true" }
+        && config.Name == TopicConfigs.RemoteStorageEnable
+        && image.Backup is not null
+        && !current.ContainsKey(config.Name)
+        && _defaults.GetValueOrDefault(config.Name) == "false";
+
+    private bool IsCopied(SourceConfig config, SourceTopic source) =>
         config.IsOverride
             ? MirrorImage.FollowsConfig(config.Name)
             : MirrorImage.EssentialConfigs.Contains(config.Name)
-                && !MirrorImage.ServesAsWell(config.Name, _defaults.GetValueOrDefault(config.Name), config.Value);
+                && !MirrorImage.ServesAsWell(config.Name, _defaults.GetValueOrDefault(config.Name), name =>
+                    source.Configs.FirstOrDefault(each => each.Name == name).Value
+                );
 }

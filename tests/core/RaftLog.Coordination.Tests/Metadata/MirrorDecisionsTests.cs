@@ -61,13 +61,35 @@ public class MirrorDecisionsTests
     }
 
     [Fact]
-    public void A_larger_segment_default_of_the_source_is_not_copied()
+    public void A_copy_that_would_leave_the_backup_is_reported()
+    {
+        Start();
+        _controller.Run(BackupDecisions.Begin(Image, "b"));
+
+        var result = Follow(Orders with { Configs = [new("remote.storage.enable", "true", IsOverride: true)] });
+
+        Assert.Equal("remote.storage.enable", Assert.Single(result.RejectedConfigs).Config.Name);
+    }
+
+    [Theory]
+    [InlineData("1048588", false)]
+    [InlineData("1500000000", true)]
+    public void A_larger_segment_default_is_copied_only_if_a_batch_needs_it(string batchBytesMax, bool isCopied)
     {
         Start();
 
-        Follow(Orders with { Configs = [new("segment.bytes", "2000000000", IsOverride: false)] });
+        Follow(
+            Orders with
+            {
+                Configs =
+                [
+                    new("segment.bytes", "2000000000", IsOverride: false),
+                    new("max.message.bytes", batchBytesMax, IsOverride: true),
+                ],
+            }
+        );
 
-        Assert.Empty(_controller.Topic("orders").Configs);
+        Assert.Equal(isCopied, _controller.Topic("orders").Configs.ContainsKey("segment.bytes"));
     }
 
     [Fact]
