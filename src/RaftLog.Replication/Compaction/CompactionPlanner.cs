@@ -30,6 +30,9 @@ internal readonly struct CompactionPlanner(
     /// <summary>The worst level among the disks of the partition's replicas.</summary>
     internal SpaceLevel Space { get; init; }
 
+    /// <summary>The topic's last recovery, which starts the retention of its tombstones again.</summary>
+    internal long? RecoveredAtMs { get; init; }
+
     /// <summary>The space that each segment takes besides its entries. A merge frees it.</summary>
     internal long SegmentOverheadBytes { get; init; }
 
@@ -135,7 +138,7 @@ internal readonly struct CompactionPlanner(
         var horizon = Offset.Zero;
         foreach (var mark in marks)
         {
-            if (HasPassed(settings.DeleteRetentionMs, mark.TimeMs))
+            if (HasPassed(settings.DeleteRetentionMs, Math.Max(mark.TimeMs, RecoveredAtMs ?? 0)))
                 horizon = mark.End;
         }
 

@@ -116,6 +116,7 @@ internal sealed class PartitionCompaction(
             new(compaction, _log.SegmentBoundaries, stableEnd, clock.IfTrusted(nowMs))
             {
                 Space = space,
+                RecoveredAtMs = settings.RecoveredAtMs,
                 SegmentOverheadBytes = state.SnapshotBytes + SegmentUsage.BytesMin,
             };
     }

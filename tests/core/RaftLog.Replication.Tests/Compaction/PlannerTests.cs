@@ -135,6 +135,15 @@ public sealed class PlannerTests
     }
 
     [Fact]
+    public void A_recovery_starts_the_retention_of_tombstones_again()
+    {
+        var marked = Done(400) with { Marks = [new(new(400), 0)] };
+
+        Assert.Null(Next(Settings, marked, 9000, tombstone: 350, recoveredAtMs: 8500));
+        Assert.Equal(400, Next(Settings, marked, 9600, tombstone: 350, recoveredAtMs: 8500)?.Horizon.Value);
+    }
+
+    [Fact]
     public void The_last_record_is_kept_past_its_expiry_until_another_follows()
     {
         var marked = Done(400) with { Marks = [new(new(400), 0)] };
@@ -172,13 +181,18 @@ public sealed class PlannerTests
         long? nowMs,
         long stable = 500,
         long? tombstone = null,
-        long cleanedByAll = 400
+        long cleanedByAll = 400,
+        long? recoveredAtMs = null
     )
     {
         var progress = new CompactionProgress(last.End, last.Horizon)
         {
             Expiring = tombstone is { } at ? (new(at), new(at)) : null,
         };
-        return new CompactionPlanner(settings, Segments, new(stable), nowMs).Next(last, progress, new(cleanedByAll));
+        return new CompactionPlanner(settings, Segments, new(stable), nowMs) { RecoveredAtMs = recoveredAtMs }.Next(
+            last,
+            progress,
+            new(cleanedByAll)
+        );
     }
 }
