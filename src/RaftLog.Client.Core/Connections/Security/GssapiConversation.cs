@@ -5,7 +5,8 @@ namespace RaftLog.Client.Connections.Security;
 
 /// <summary>GSSAPI (RFC 4752) with mutual authentication and no security layer.</summary>
 /// <param name="service">The broker's principal without its realm.</param>
-internal sealed class GssapiConversation(string service) : ISaslConversation, IDisposable
+/// <param name="time">The clock for the retries of a keytab.</param>
+internal sealed class GssapiConversation(string service, TimeProvider time) : ISaslConversation, IDisposable
 {
     internal const string Remedy =
         "Check the ticket with 'klist', and get one with 'kinit' or KRB5_CLIENT_KTNAME. If the broker's name is a DNS alias, set dns_canonicalize_hostname = false in krb5.conf. KRB5_TRACE=/dev/stderr shows details.";
@@ -14,6 +15,9 @@ internal sealed class GssapiConversation(string service) : ISaslConversation, ID
 
     /// <summary>The system blocks while it asks the KDC, so a hung KDC may get only one thread of the pool.</summary>
     private static readonly SemaphoreSlim TicketRequests = new(1);
+
+    /// <summary>Guarded by <see cref="TicketRequests"/>.</summary>
+    private static readonly KeytabLogins Logins = new();
 
     private readonly NegotiateAuthentication _context = new(
         new NegotiateAuthenticationClientOptions
@@ -78,13 +82,20 @@ internal sealed class GssapiConversation(string service) : ISaslConversation, ID
 
     private byte[] GetTicket()
     {
+        if (!Logins.IsDue(time))
+            throw LoginFailure();
         var ticket = _context.GetOutgoingBlob(ReadOnlySpan<byte>.Empty, out var status);
+        if (status == NegotiateAuthenticationStatusCode.UnknownCredentials && File.Exists(Keytab))
+        {
+            Logins.Failed(time);
+            throw LoginFailure();
+        }
+
+        Logins.Succeeded();
         return status switch
         {
             NegotiateAuthenticationStatusCode.ContinueNeeded when ticket is not null => ticket,
-
-            // With a keytab, an unreachable KDC has this status too.
-            NegotiateAuthenticationStatusCode.UnknownCredentials when !File.Exists(Keytab) => throw new SaslException(
+            NegotiateAuthenticationStatusCode.UnknownCredentials => throw new SaslException(
                 "The process has no Kerberos ticket, or its ticket has expired."
             ),
             NegotiateAuthenticationStatusCode.CredentialsExpired => throw new SaslException(
@@ -95,13 +106,15 @@ internal sealed class GssapiConversation(string service) : ISaslConversation, ID
             ),
 
             // .NET does not distinguish these causes, and an unreachable KDC must be retried.
-            _ => throw new CallFailedException(
-                new Problem(
-                    ErrorCode.NetworkException,
-                    Detail: $"{NoResponseMessage} ({status}). The process's ticket has expired, or the KDC is unreachable, rejects the keytab or does not know that service. {Remedy}"
-                ),
-                mayHaveArrived: false
+            _ => throw Retriable(
+                $"{NoResponseMessage} ({status}). The process's ticket has expired, or the KDC is unreachable or does not know that service."
             ),
         };
+
+        static CallFailedException LoginFailure() =>
+            Retriable($"The keytab {Keytab} got no ticket: the KDC is unreachable, or rejects its key.");
+
+        static CallFailedException Retriable(string reason) =>
+            new(new Problem(ErrorCode.NetworkException, Detail: $"{reason} {Remedy}"), mayHaveArrived: false);
     }
 }

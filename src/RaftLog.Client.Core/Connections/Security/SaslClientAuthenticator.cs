@@ -78,7 +78,10 @@ internal static class SaslClientAuthenticator
                 services.Tokens is { } tokens ? tokens.GetAsync : options.TokenProvider!,
                 options.Extensions
             ),
-            SaslMechanism.Gssapi => new GssapiConversation($"{options.KerberosServiceName ?? "kafka"}/{host}"),
+            SaslMechanism.Gssapi => new GssapiConversation(
+                $"{options.KerberosServiceName ?? "kafka"}/{host}",
+                services.Options.TimeProvider
+            ),
             SaslMechanism.ScramSha256 => new ScramConversation(
                 "SCRAM-SHA-256",
                 HashAlgorithmName.SHA256,
