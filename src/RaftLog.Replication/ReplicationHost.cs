@@ -79,7 +79,7 @@ public sealed class ReplicationHost : IDisposable
         _deletions = new(_registry, _storage, io, logger);
         _quarantine = new(_registry, environment.Directory, _deletions, io, logger);
         Witnesses = new(_registry, _storage, _opener, _deletions);
-        Restorer = new(_storage, Rollback, _deletions, io, _services.Calendar);
+        Restorer = new(_storage, Rollback, _deletions, io, _services.Admission, _services.Calendar);
         _highWatermarks = new(_registry, _storage, time);
         UncleanRecovery = new(_registry, _storage, Rollback, _highWatermarks, time, logger);
         Peers = new(environment.Directory.NodeId, _registry, _services.Awake, _services.Liveness, Disk, ClusterSpace);

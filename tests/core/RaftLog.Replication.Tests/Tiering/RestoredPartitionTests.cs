@@ -91,6 +91,22 @@ public class RestoredPartitionTests
     }
 
     [Fact]
+    public void A_download_that_would_fill_the_disk_does_not_start()
+    {
+        using var source = new TieredBroker().Open(Compacted);
+        source.Produce(1, key: 1);
+        source.Pass(10);
+        Assert.Null(source.Finish(source.Partition.Tiering.BackUpAsync()));
+        using var restored = new TieredBroker(source.Store, "b", freeDiskBytesMin: 64 << 20);
+        restored.Disk.CapacityBytes = restored.Disk.UsedBytes;
+        restored.Pass(10);
+
+        var failure = restored.TryRestore(Compacted);
+
+        Assert.Contains("the disk has room for 0", failure?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_restored_compacted_topic_with_paused_uploads_keeps_its_backup()
     {
         var store = new MemoryObjectStore();

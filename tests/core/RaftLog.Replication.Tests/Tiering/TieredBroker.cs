@@ -117,6 +117,13 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
     /// <summary>Restores and opens the partition from backup "a".</summary>
     internal TieredBroker Restore(PartitionSettings settings)
     {
+        Assert.Null(TryRestore(settings));
+        return Open(settings);
+    }
+
+    /// <summary>Returns the reason why the restore has failed, or null.</summary>
+    internal Exception? TryRestore(PartitionSettings settings)
+    {
         var backup = Finish(new RestorePoints(Storage, "a", Broker.Group).FindAsync([]))!;
         backup = Finish(backup.CopyToAsync(Folder.Own.Id, Broker.Group.TopicId, nowMs: 1, nonce: 1));
         var restore = Broker.Host.Restorer.RestoreAsync(
@@ -127,8 +134,8 @@ internal sealed class TieredBroker : SynchronizationContext, IDisposable
             appended: []
         );
         Settle();
-        Assert.True(restore.IsCompletedSuccessfully, $"{restore.Exception}");
-        return Open(settings);
+        Assert.True(restore.IsCompleted);
+        return restore.Exception?.InnerException;
     }
 
     internal void Settle()
