@@ -176,9 +176,11 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey,
     /// acknowledged entry that any of the logs has (Raft §5.4.1). A replica's suspect or refilling status only breaks
     /// ties, because its last term and index already reflect any missing entries.
     /// </summary>
+    /// <remarks>An empty replica that awaits its refill must not replace a corrupt log, which can be repaired.</remarks>
     private static ReplicaLog? BestOf(List<ReplicaLog> logs) =>
-        logs.Where(static log =>
-                !log.IsCorrupt && !log.Replica.IsWitness && !(log.IsRefilling && log.LastIndex == LogIndex.Zero)
+        logs.Where(static log => !log.IsCorrupt && !log.Replica.IsWitness)
+            .Where(log =>
+                !log.IsRefilling || log.LastIndex > LogIndex.Zero || !logs.Exists(static each => each.IsCorrupt)
             )
             .OrderByDescending(static log => log.LastTerm.Value)
             .ThenByDescending(static log => log.LastIndex.Value)

@@ -76,7 +76,17 @@ public class UncleanElectionTests
         Assert.Equal(5, Elect(witness, Log(5)).Survivor!.Replica.Node.Value);
         AssertRefused("no live broker has an intact log", witness);
         AssertRefused("intact log for the partition. Restore a replica's directory", Log(4) with { IsCorrupt = true });
-        AssertRefused("no live broker has an intact log", Log(4, lastIndex: 0) with { IsRefilling = true });
+        AssertRefused(
+            "no live broker has an intact log",
+            Log(4, lastIndex: 0) with
+            {
+                IsRefilling = true,
+            },
+            Log(5) with
+            {
+                IsCorrupt = true,
+            }
+        );
     }
 
     [Theory]
@@ -95,10 +105,12 @@ public class UncleanElectionTests
         Assert.Equal(expected, result.Error);
     }
 
-    [Fact]
-    public void A_new_empty_replica_is_elected_only_if_its_partition_is_named()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_new_empty_replica_is_elected_only_if_its_partition_is_named(bool isRefilling)
     {
-        var empty = Log(4, lastTerm: 0, lastIndex: 0, end: 0);
+        var empty = Log(4, lastTerm: 0, lastIndex: 0, end: 0) with { IsRefilling = isRefilling };
 
         var all = _controller.Machine.DecideUncleanElection([("t", 0)], new([empty], []), isNamed: false);
 
