@@ -86,12 +86,16 @@ internal sealed record DiskEvidence(
             _ => null,
         };
 
-    internal long? TotalInodes { get; init; }
+    public long? TotalInodes { get; init; }
 
-    internal long? FreeInodes { get; init; }
+    public long? FreeInodes { get; init; }
 
-    /// <summary>The largest uses, largest first; empty if unknown.</summary>
-    internal IReadOnlyList<DiskShare> Holders { get; init; } = [];
+    /// <summary>The largest uses, largest first; empty if unknown, as in the report of an earlier release.</summary>
+    public IReadOnlyList<DiskShare> Holders
+    {
+        get => field ?? [];
+        init;
+    }
 
     /// <summary>The free percentage of the bytes or of the inodes, whichever is lower.</summary>
     internal int FreePercent =>
