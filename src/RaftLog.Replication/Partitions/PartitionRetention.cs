@@ -61,7 +61,7 @@ internal sealed class PartitionRetention(
         var start = state.FirstReadable(_log.FirstOffset);
         var sizeLimit = ExpiredEnd(settings with { RetentionMs = -1 }, nowMs);
         var excessEnd = sizeLimit > start ? sizeLimit : (Offset?)null;
-        var isPaused = _pause.Check(settings, produces.AppendedBatches, _log.EndOffset, excessEnd, nowMs);
+        var isPaused = _pause.Check(settings, log.Term, produces.AppendedBatches, _log.EndOffset, excessEnd, nowMs);
         if (!isPaused || IsOutOfSpace || log.WorstSpaceLevel != SpaceLevel.Sufficient)
             return expiredEnd;
         if (start < expiredEnd && _loggedRecoveryMs != settings.RecoveredAtMs)

@@ -108,6 +108,18 @@ public class RetentionTests
         Assert.Equal(0, steps.Partition.Status.LogStartOffset.Value);
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(3, true)]
+    public void The_time_under_another_leader_does_not_end_the_pause(int term, bool isPaused)
+    {
+        var (pause, settings) = (new RetentionPause(), AWeek with { RecoveredAtMs = 0 });
+        pause.Check(settings, new(1), batches: 0, new(5), excessEnd: null, nowMs: 0);
+        pause.Check(settings, new(1), batches: 1, new(6), excessEnd: null, nowMs: 1);
+
+        Assert.Equal(isPaused, pause.Check(settings, new(term), batches: 2, new(7), excessEnd: null, nowMs: 7_200_000));
+    }
+
     [Fact]
     public void A_trim_does_not_end_the_pause_after_a_recovery()
     {
