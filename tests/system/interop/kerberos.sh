@@ -157,6 +157,13 @@ loses_replay_cache() {
     rejects NETWORK_EXCEPTION raftlog topic list && health_reports replay && mkdir "$work/cache" && raftlog topic list
 }
 check "a replay cache that fails later is reported, and clients get a retriable error" loses_replay_cache
+has_hung_keytab() {
+  mv "$work/broker.keytab" "$work/good.keytab" && mkfifo "$work/broker.keytab" || return
+  health_reports 'keytab or the replay cache does not respond'
+  local status=$?
+  mv "$work/good.keytab" "$work/broker.keytab" && return $status
+}
+check "cluster health names a hung keytab" has_hung_keytab
 has_stale_keytab() { start_kerberos stale && rejects 'another key version' raftlog topic list; }
 check "a keytab without the current key is named as the cause" has_stale_keytab
 has_other_host() {
