@@ -34,9 +34,10 @@ internal sealed class GssapiConversation(string service, TimeProvider time) : IS
 
     internal string NoResponseMessage => $"The KDC returned no ticket for {service}";
 
-    /// <summary>True if the account's shared ticket cache, which the library prefers, can hide the keytab.</summary>
+    /// <summary>True if a shared ticket cache, which the library prefers, can hide the keytab.</summary>
     internal static bool MayIgnoreKeytab =>
-        Keytab is not null && Environment.GetEnvironmentVariable("KRB5CCNAME") is null;
+        Keytab is not null
+        && Environment.GetEnvironmentVariable("KRB5CCNAME")?.StartsWith("MEMORY:", StringComparison.Ordinal) != true;
 
     private static string? Keytab =>
         Environment.GetEnvironmentVariable("KRB5_CLIENT_KTNAME")?.Replace("FILE:", "", StringComparison.Ordinal);
