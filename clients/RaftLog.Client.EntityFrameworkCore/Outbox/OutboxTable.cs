@@ -18,6 +18,9 @@ internal sealed class OutboxTable(DbContext context)
     /// <summary>Two parameters for each record stay within the 2,100 that SQL Server accepts.</summary>
     private const int RecordsMax = 1000;
 
+    /// <summary>At 1,000 values, MariaDB turns a list into a subquery, and then waits for uncommitted rows.</summary>
+    private const int MySqlListLengthMax = 500;
+
     /// <summary>EF Core's limit for SQL Server's parameters allows no more rows in one statement.</summary>
     private const int RowsPerMergeMax = 200;
 
@@ -224,7 +227,7 @@ internal sealed class OutboxTable(DbContext context)
     {
         var sql = new TableSql(context, Name);
         var hint = context.IsMySql() ? " FORCE INDEX (PRIMARY)" : "";
-        foreach (var chunk in records.Chunk(RecordsMax))
+        foreach (var chunk in records.Chunk(context.IsMySql() ? MySqlListLengthMax : RecordsMax))
         {
             var change = assignment is null
                 ? $"DELETE {(hint.Length > 0 ? $"{sql.Table} " : "")}FROM {sql.Table}{hint}"

@@ -129,9 +129,12 @@ public class OutboxTests
         }
     }
 
-    [Fact]
-    public async Task A_transaction_that_commits_late_is_not_passed_over()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1000)]
+    public async Task A_transaction_that_commits_late_is_not_passed_over_and_blocks_no_other(int others)
     {
+        List<string> fast = [.. Enumerable.Range(1, others).Select(static i => $"fast:{i}")];
         Assert.SkipUnless(
             Scene.HasServer,
             "SQLite has one writer at a time; needs RAFTLOG_POSTGRES or RAFTLOG_MARIADB"
@@ -150,14 +153,14 @@ public class OutboxTests
                 await shop.SaveChangesAsync(Ct);
                 using (new TransactionScope(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled))
                 {
-                    await Scene.SaveAsync(host, "orders", "fast:1");
-                    Assert.Equal(["fast:1"], await scene.ReadAsync("orders"));
+                    await Scene.SaveAsync(host, "orders", fast);
+                    Assert.Equal(fast, await scene.ReadAsync("orders"));
                 }
 
                 ambient.Complete();
             });
 
-        Assert.Equal(["fast:1", "slow:1"], await scene.ReadAsync("orders"));
+        Assert.Equal([.. fast, "slow:1"], await scene.ReadAsync("orders"));
     }
 
     [Fact]
