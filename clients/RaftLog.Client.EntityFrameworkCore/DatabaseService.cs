@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using RaftLog.Client.Hosting;
+using RaftLog.Client.Hosting.Handlers;
 
 namespace RaftLog.Client.EntityFrameworkCore;
 
@@ -64,6 +65,11 @@ internal sealed class DatabaseService<TInterceptor>(Database database, string ta
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
         await _running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // Another service may have used up the host's timeout, and a relay needs a moment to release its lease.
+        await _running
+            .WaitAsync(HandlerService.FinalCleanupTimeout, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>
