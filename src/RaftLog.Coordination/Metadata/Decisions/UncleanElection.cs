@@ -176,7 +176,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey,
     /// acknowledged entry that any of the logs has (Raft §5.4.1). A replica's suspect or refilling status only breaks
     /// ties, because its last term and index already reflect any missing entries.
     /// </summary>
-    /// <remarks>An empty replica that awaits its refill must not replace a corrupt log, which can be repaired.</remarks>
+    /// <remarks>An empty, refilling replica must not replace a corrupt log, which can be repaired.</remarks>
     private static ReplicaLog? BestOf(List<ReplicaLog> logs) =>
         logs.Where(static log => !log.IsCorrupt && !log.Replica.IsWitness)
             .Where(log =>
