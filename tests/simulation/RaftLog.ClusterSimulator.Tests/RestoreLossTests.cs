@@ -213,10 +213,15 @@ public sealed class RestoreLossTests : RecoveryScenario
 
                 await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(16));
                 Assert.Single(await ReadAsync());
-                await Cluster.ProduceAsync(Output.Topic);
-                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(21));
+                for (var check = 0; check < 4; check++)
+                {
+                    await Cluster.ProduceAsync(Output.Topic);
+                    await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(5));
+                }
+
+                await CurrentWorld.DelayAsync(TimeSpan.FromMinutes(16));
                 Assert.Empty(await ReadAsync());
-                Assert.Equal(2, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
+                Assert.Equal(5, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
             },
             durationMax: TimeSpan.FromHours(2)
         );
