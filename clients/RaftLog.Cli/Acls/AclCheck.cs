@@ -62,7 +62,7 @@ internal sealed class AclCheck : Verb
                 "To add ACLs: raftlog acl add --help"
             );
 
-        // As in Kafka, the cluster's permission to create or delete applies to every topic, despite its deny ACLs.
+        // The cluster's permission to create or delete applies to every topic, despite its deny ACLs.
         StandardAcl? Decide(StandardAcl request, string host) =>
             request is { Resource: AclResource.Topic, Operation: AclOperation.Create or AclOperation.Delete }
             && DecideOne(request with { Resource = AclResource.Cluster, Name = StandardAcl.ClusterName }, host)
