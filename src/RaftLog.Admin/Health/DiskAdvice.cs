@@ -1,5 +1,6 @@
 using System.Text.Json;
 using RaftLog.Admin.Models;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 
 namespace RaftLog.Admin.Health;
@@ -106,6 +107,8 @@ internal static class DiskAdvice
 
     private static Remedy OfUncompacted(CompactionObstacle obstacle, string topic)
     {
+        const string NeedsSpace =
+            "Compaction needs free space for the rewrite of one segment, so release another holder first.";
         var description = $"uncompacted records of {topic}";
         return obstacle switch
         {
@@ -124,9 +127,11 @@ internal static class DiskAdvice
                 "Compaction is paused. Let it delete the superseded values.",
                 "raftlog cluster config set log.cleaner.threads=1"
             ),
+            CompactionObstacle.NoSpace when TopicNames.IsInternal(topic) => new(description, NeedsSpace),
             CompactionObstacle.NoSpace => new(
                 description,
-                "Compaction needs free space for the rewrite of one segment, so release another holder first."
+                $"{NeedsSpace} As a last resort, delete {topic} with all its keys.",
+                $"raftlog topic delete {topic}"
             ),
             _ => new(description, "Compaction deletes the superseded values by itself when the disk is low."),
         };

@@ -213,7 +213,7 @@ internal sealed class DiskModel
             _isStoreDown = false;
         else if (Is(DiskHolderKind.UnfinishedJobs) && _filling == DiskFilling.WaitingJobs)
             StartWorkers(holder);
-        else if (Is(DiskHolderKind.CompactedRecords) && HasSupersededRecords)
+        else if (holder.Command == $"raftlog topic delete {_bulk.Partition.Topic}" && HasSupersededRecords)
             _world.Count("deletion postponed"); // The live keys fit, so the brokers must manage without it.
         else if (Is(DiskHolderKind.RetainedRecords) && _filling == DiskFilling.Quarantine)
             _world.Count("trim postponed");
