@@ -14,6 +14,9 @@ internal sealed class TableSql(DbContext context, string name)
     /// <summary>SQL Server accepts 1,000 rows and 2,100 parameters.</summary>
     private const int ParametersPerStatement = 2000;
 
+    /// <summary>At 1,000 values, MariaDB turns a list into a subquery, and then waits for uncommitted rows.</summary>
+    private const int MySqlListLengthMax = 500;
+
     private readonly IEntityType _type = context.Set<Row>(name).EntityType;
     private readonly ISqlGenerationHelper _sql = context.GetService<ISqlGenerationHelper>();
     private readonly List<(IProperty Property, object Value)> _parameters = [];
@@ -46,6 +49,35 @@ internal sealed class TableSql(DbContext context, string name)
         _parameters.Clear();
         await context.Database.ExecuteSqlRawAsync(statement, parameters, ct).ConfigureAwait(false);
     }
+
+    /// <summary>
+    /// Changes rows by their primary key. MySQL would rather scan a small table, and wait for each uncommitted row.
+    /// </summary>
+    /// <param name="rows">The rows.</param>
+    /// <param name="assignment">Builds the text after <c>SET</c>; null to delete the rows.</param>
+    /// <param name="condition">Builds the text after <c>WHERE</c>, with at most two parameters for each row.</param>
+    /// <param name="ct">Cancels the statements.</param>
+    internal async Task ChangeAsync<T>(
+        IEnumerable<T> rows,
+        Func<TableSql, string>? assignment,
+        Func<TableSql, T[], string> condition,
+        CancellationToken ct
+    )
+    {
+        var hint = context.IsMySql() ? " FORCE INDEX (PRIMARY)" : "";
+        foreach (var chunk in rows.Chunk(context.IsMySql() ? MySqlListLengthMax : ParametersPerStatement / 2))
+        {
+            var change = assignment is null
+                ? $"DELETE {(hint.Length > 0 ? $"{Table} " : "")}FROM {Table}{hint}"
+                : $"UPDATE {Table}{hint} SET {assignment(this)}";
+            await ExecuteAsync($"{change} WHERE {condition(this, chunk)}", ct).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns the condition that a column has one of the values.</summary>
+    internal string In<T>(string property, IEnumerable<T> values)
+        where T : notnull =>
+        $"{Column(property)} IN ({string.Join(", ", values.Select(each => Parameter(property, each)))})";
 
     /// <summary>
     /// Inserts rows that have the same properties. <c>SaveChanges</c> would run the application's overrides and

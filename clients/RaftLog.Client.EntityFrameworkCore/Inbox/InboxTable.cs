@@ -25,9 +25,7 @@ internal sealed class InboxTable(DbContext context)
         QueueOffsetHeader = "__dlq.errors.offset",
         QueueGroupHeader = "__dlq.errors.group";
 
-    /// <summary>At 5,000 locks, SQL Server locks the whole table.</summary>
-    private const int RowsPerDeletion = 2000;
-
+    private const int ExpiredPerQuery = 2000;
     private const int UpdatesPerCommand = 500;
 
     /// <summary>A progress row stores its offset above this time, which no release's cleanup reaches.</summary>
@@ -100,18 +98,30 @@ internal sealed class InboxTable(DbContext context)
                 )
             : InsertAsync([id], ProgressBase + offset, ct);
 
-    /// <summary>Deletes old marks, in statements that are short enough for a command's timeout.</summary>
+    /// <summary>
+    /// Deletes old marks by their ids. The deletion of a range could wait for a running handler's mark, and block the
+    /// other handlers meanwhile.
+    /// </summary>
     internal async Task DeleteAsync(long beforeMs, CancellationToken ct)
     {
-        // MySQL has no DELETE with a limited subquery.
-        var oldest = Rows.Select(static row => (long?)Property<long>(row, HandledAtMs))
-            .Where(atMs => atMs < beforeMs)
-            .OrderBy(static atMs => atMs)
-            .Take(RowsPerDeletion);
-        while (await oldest.MaxAsync(ct).ConfigureAwait(false) is { } lastMs)
-            await Rows.Where(row => Property<long>(row, HandledAtMs) <= lastMs)
-                .ExecuteDeleteAsync(ct)
+        var expired = Rows.Where(row => Property<long>(row, HandledAtMs) < beforeMs)
+            .OrderBy(static row => Property<long>(row, HandledAtMs))
+            .Select(static row => Property<Guid>(row, Id))
+            .Take(ExpiredPerQuery);
+        List<Guid> ids;
+        do
+        {
+            ids = await expired.ToListAsync(ct).ConfigureAwait(false);
+            await new TableSql(context, Name)
+                .ChangeAsync(
+                    ids,
+                    assignment: null,
+                    (sql, chunk) =>
+                        $"{sql.In(Id, chunk)} AND {sql.Column(HandledAtMs)} < {sql.Parameter(HandledAtMs, beforeMs)}",
+                    ct
+                )
                 .ConfigureAwait(false);
+        } while (ids.Count == ExpiredPerQuery);
     }
 
     private static Guid IdOf(string group, in ConsumedRecord<byte[], byte[]> record, string failures)

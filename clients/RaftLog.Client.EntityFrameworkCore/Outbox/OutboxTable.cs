@@ -18,9 +18,6 @@ internal sealed class OutboxTable(DbContext context)
     /// <summary>Two parameters for each record stay within the 2,100 that SQL Server accepts.</summary>
     private const int RecordsMax = 1000;
 
-    /// <summary>At 1,000 values, MariaDB turns a list into a subquery, and then waits for uncommitted rows.</summary>
-    private const int MySqlListLengthMax = 500;
-
     /// <summary>EF Core's limit for SQL Server's parameters allows no more rows in one statement.</summary>
     private const int RowsPerMergeMax = 200;
 
@@ -216,31 +213,20 @@ internal sealed class OutboxTable(DbContext context)
 
     /// <summary>
     /// Updates rows, or deletes them if there is no assignment. The ids identify the rows, because a restored database
-    /// reuses sequence numbers. Those use the index. MySQL would rather scan a small table, and wait for each
-    /// uncommitted row.
+    /// reuses sequence numbers. Those use the index.
     /// </summary>
-    private async Task ChangeAsync(
+    private Task ChangeAsync(
         IReadOnlyCollection<OutboxRecord> records,
         Func<TableSql, string>? assignment,
         CancellationToken ct
-    )
-    {
-        var sql = new TableSql(context, Name);
-        var hint = context.IsMySql() ? " FORCE INDEX (PRIMARY)" : "";
-        foreach (var chunk in records.Chunk(context.IsMySql() ? MySqlListLengthMax : RecordsMax))
-        {
-            var change = assignment is null
-                ? $"DELETE {(hint.Length > 0 ? $"{sql.Table} " : "")}FROM {sql.Table}{hint}"
-                : $"UPDATE {sql.Table}{hint} SET {assignment(sql)}";
-            var numbers = string.Join(", ", chunk.Select(each => sql.Parameter(Sequence, each.Sequence)));
-            var ids = string.Join(", ", chunk.Select(each => sql.Parameter(Id, each.Id)));
-            await sql.ExecuteAsync(
-                    $"{change} WHERE {sql.Column(Sequence)} IN ({numbers}) AND {sql.Column(Id)} IN ({ids})",
-                    ct
-                )
-                .ConfigureAwait(false);
-        }
-    }
+    ) =>
+        new TableSql(context, Name).ChangeAsync(
+            records,
+            assignment,
+            static (sql, chunk) =>
+                $"{sql.In(Sequence, chunk.Select(static each => each.Sequence))} AND {sql.In(Id, chunk.Select(static each => each.Id))}",
+            ct
+        );
 
     private IQueryable<Row> RowsOf(List<OutboxRecord> records)
     {

@@ -261,6 +261,38 @@ public class InboxTests
     }
 
     [Fact]
+    public async Task The_cleanup_deletes_several_pages_without_waiting_for_a_running_handler()
+    {
+        await using var scene = await Scene.StartAsync();
+        await using var handler = scene.OpenShop();
+        await MarkAsync(count: 2500, atMs: 1);
+
+        await handler
+            .Database.CreateExecutionStrategy()
+            .ExecuteAsync(async () =>
+            {
+                // SQLite has one writer at a time.
+                await using var attempt = Scene.HasServer ? await handler.Database.BeginTransactionAsync(Ct) : null;
+                await MarkAsync(count: 1, atMs: 1L << 62);
+
+                await scene.StartInstanceAsync(add: static b => b.AddInbox<Shop>());
+
+                await Waiting.UntilAsync(async () => await scene.CountMarksAsync() == 0);
+            });
+
+        Assert.Empty(scene.Logs.Lines);
+
+        Task MarkAsync(int count, long atMs)
+        {
+            for (var i = 0; i < count; i++)
+                handler
+                    .Set<Dictionary<string, object>>("RaftLogInbox")
+                    .Add(new() { ["Id"] = Guid.NewGuid(), ["HandledAtMs"] = atMs });
+            return handler.SaveChangesAsync(Ct);
+        }
+    }
+
+    [Fact]
     public async Task An_exactly_once_handler_with_an_inbox_fails_the_startup()
     {
         await using var scene = await Scene.StartAsync();
