@@ -39,6 +39,13 @@ internal static partial class DatabaseLog
     )]
     internal static partial void ReadsLock(ILogger logger, string context);
 
+    [LoggerMessage(
+        406,
+        LogLevel.Warning,
+        "Outbox relay of {Context} was still publishing when it stopped. The next relay publishes the rest. To finish first, call WaitForOutboxAsync before the host stops"
+    )]
+    internal static partial void RecordsLeft(ILogger logger, string context);
+
     [LoggerMessage(410, LogLevel.Warning, "Inbox cleanup of {Context} failed; retrying in {Pause}")]
     internal static partial void CleanupFailed(ILogger logger, Exception reason, string context, TimeSpan pause);
 

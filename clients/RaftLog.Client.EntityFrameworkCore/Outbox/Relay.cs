@@ -108,11 +108,14 @@ internal sealed class Relay(Database database, RaftLogClient client, OutboxOptio
             await term.BeginAsync(ct).ConfigureAwait(false);
             Backoff? idle = null;
             long? drainsSince = null;
-            while (
-                client.ClusterId == clusterId
-                && (drainsSince is not { } since || Time.GetElapsedTime(since) < DrainTimeout)
-            )
+            while (client.ClusterId == clusterId)
             {
+                if (drainsSince is { } since && Time.GetElapsedTime(since) >= DrainTimeout)
+                {
+                    DatabaseLog.RecordsLeft(database.Log, database.Name);
+                    return;
+                }
+
                 var (commit, isLast) = (commits.Next, stopping.IsCancellationRequested);
                 _stepStartedAt = Time.GetTimestamp();
                 drainsSince ??= isLast ? _stepStartedAt : null;

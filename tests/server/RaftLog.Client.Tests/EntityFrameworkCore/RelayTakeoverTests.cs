@@ -108,6 +108,24 @@ public class RelayTakeoverTests
     }
 
     [Fact]
+    [Slow(SlowBecause.RealTime)]
+    public async Task A_relay_that_stops_with_a_backlog_warns()
+    {
+        await using var scene = await Scene.StartAsync();
+        var writer = await scene.StartInstanceAsync(static o => o.RunsRelay = false);
+        var refill = new AfterDeletion(() => Scene.SaveAsync(writer, "orders", "k:1"));
+        await Scene.SaveAsync(writer, "orders", "k:1");
+        var job = await scene.StartInstanceAsync(database: o => o.AddInterceptors(refill));
+
+        await job.StopAsync(Ct);
+
+        Assert.Equal(1, await scene.CountAsync("RaftLogOutbox"));
+        Assert.Contains(scene.Logs.Lines, static line =>
+            line.Text.Contains("WaitForOutboxAsync", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public async Task A_short_job_waits_for_the_lease_of_a_crashed_relay()
     {
         await using var scene = await Scene.StartAsync();
@@ -160,6 +178,21 @@ public class RelayTakeoverTests
             && Interlocked.Increment(ref _writes) <= 2
                 ? throw new IOException("The table is locked.")
                 : new(result);
+    }
+
+    private sealed class AfterDeletion(Func<Task> action) : DbCommandInterceptor
+    {
+        public override async ValueTask<int> NonQueryExecutedAsync(
+            DbCommand command,
+            CommandExecutedEventData eventData,
+            int result,
+            CancellationToken cancellationToken = default
+        )
+        {
+            if (command.CommandText.StartsWith("DELETE", StringComparison.Ordinal))
+                await action();
+            return result;
+        }
     }
 
     /// <summary>Blocks the relay at one point, where each command has one before it and one after it.</summary>
