@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Client.Connections.Security;
 
 namespace RaftLog.Cli;
 
@@ -113,7 +114,11 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
             AllowUnencryptedSecrets = settings.IsEnabled(Options.AllowUnencryptedSecrets),
         };
         if (mechanism == SaslMechanism.Gssapi)
+        {
+            GssapiConversation.CheckTicketCache(new TerminalLog(run.Terminal, LogLevel.Warning));
             return sasl with { KerberosServiceName = settings[Options.SaslKerberosServiceName] };
+        }
+
         if (mechanism == SaslMechanism.OAuthBearer)
         {
             var token = ReadSecret(Options.SaslTokenFile) ?? throw MissingSecretError("token", Options.SaslTokenFile);

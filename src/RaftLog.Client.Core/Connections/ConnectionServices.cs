@@ -6,7 +6,7 @@ namespace RaftLog.Client.Connections;
 internal sealed record ConnectionServices(RaftLogClientOptions Options, PayloadPool Frames)
 {
     private long _produceThrottledUntil;
-    private int _ticketCacheWarnings;
+    private int _ticketCacheChecks;
 
     internal static string Version { get; } = typeof(ConnectionServices).Assembly.GetName().Version?.ToString(3) ?? "0";
 
@@ -26,10 +26,10 @@ internal sealed record ConnectionServices(RaftLogClientOptions Options, PayloadP
             ? Options.TimeProvider.GetElapsedTime(now, until)
             : TimeSpan.Zero;
 
-    internal void WarnOfSharedTicketCache()
+    internal void CheckTicketCacheOnce()
     {
-        if (Interlocked.Exchange(ref _ticketCacheWarnings, 1) == 0)
-            SaslLog.TicketCacheShared(Options.LoggerFactory.CreateLogger("RaftLog.Client.Kerberos"));
+        if (Interlocked.Exchange(ref _ticketCacheChecks, 1) == 0)
+            GssapiConversation.CheckTicketCache(Options.LoggerFactory.CreateLogger("RaftLog.Client.Kerberos"));
     }
 
     /// <summary>Two racing calls may keep the shorter time, which only ends a wait early.</summary>

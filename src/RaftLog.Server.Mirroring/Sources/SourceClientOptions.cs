@@ -1,5 +1,6 @@
 using RaftLog.Client;
 using RaftLog.Client.Connections;
+using RaftLog.Client.Connections.Security;
 using RaftLog.S3;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security;
@@ -47,6 +48,8 @@ internal static class SourceClientOptions
         if (!source.Security.UsesSasl())
             return (options, []);
         var credentials = options.Sasl = SaslOf(sasl);
+        if (sasl.Mechanism == ListenerSaslMechanism.Gssapi)
+            GssapiConversation.CheckTicketCache(services.Logger);
         List<IDisposable> renewals = [];
         if (sasl.Mechanism == ListenerSaslMechanism.AwsMskIam)
         {

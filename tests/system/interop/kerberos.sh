@@ -92,14 +92,23 @@ END
 }
 if has_kafka; then check "the Java client authenticates with a keytab" java_lists; else skip "the Java client" "$no_kafka"; fi
 
-mirrors() {
-  launch standby env KRB5_CLIENT_KTNAME="$work/anna.keytab" KRB5CCNAME=MEMORY:mirror "$broker" "${any_ports[@]}" \
+# launch_mirror CACHE [WRAPPER...]
+launch_mirror() {
+  launch standby env KRB5_CLIENT_KTNAME="$work/anna.keytab" KRB5CCNAME="$1" "${@:2}" "$broker" "${any_ports[@]}" \
     --set node.dataDir="$work/standby" --set mirrorSources.0.name=source --set mirrorSources.0.bootstrapServers="$bootstrap" \
     --set mirrorSources.0.security=saslPlaintext --set mirrorSources.0.sasl.mechanism=GSSAPI
-  await_broker standby && "$cli" mirror start source -b "$servers" --admin-url "$admin_url" &&
+  await_broker standby
+}
+mirrors() {
+  launch_mirror MEMORY:mirror && "$cli" mirror start source -b "$servers" --admin-url "$admin_url" &&
     soon expect '^first$' timeout 10 kcat -b "$servers" -C -t orders -e -q && stop standby
 }
 check "a mirror authenticates at its source with a keytab" mirrors
+warns_of_cache() {
+  KRB5_CLIENT_KTNAME=$work/anna.keytab raftlog topic list 2>&1 | grep -F KRB5CCNAME=MEMORY && ! grep -F KRB5CCNAME "$work/standby.log" &&
+    launch_mirror "$KRB5CCNAME" && grep -F KRB5CCNAME=MEMORY "$work/standby.log" && stop standby
+}
+check "the CLI and a mirror warn if a shared ticket cache can hide their keytab" warns_of_cache
 await_broker broker
 
 check "a Kerberos user's password opens the admin endpoint" \

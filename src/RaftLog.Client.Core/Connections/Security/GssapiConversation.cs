@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net.Security;
+using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Client.Connections.Security;
 
@@ -34,13 +35,16 @@ internal sealed class GssapiConversation(string service, TimeProvider time) : IS
 
     internal string NoResponseMessage => $"The KDC returned no ticket for {service}";
 
-    /// <summary>True if a shared ticket cache, which the library prefers, can hide the keytab.</summary>
-    internal static bool MayIgnoreKeytab =>
-        Keytab is not null
-        && Environment.GetEnvironmentVariable("KRB5CCNAME")?.StartsWith("MEMORY:", StringComparison.Ordinal) != true;
-
     private static string? Keytab =>
         Environment.GetEnvironmentVariable("KRB5_CLIENT_KTNAME")?.Replace("FILE:", "", StringComparison.Ordinal);
+
+    /// <summary>Warns if a shared ticket cache, which the library prefers, can hide the keytab.</summary>
+    internal static void CheckTicketCache(ILogger log)
+    {
+        var cache = Environment.GetEnvironmentVariable("KRB5CCNAME");
+        if (Keytab is not null && cache?.StartsWith("MEMORY:", StringComparison.Ordinal) != true)
+            SaslLog.TicketCacheShared(log);
+    }
 
     public async ValueTask<byte[]> BeginAsync(CancellationToken ct)
     {

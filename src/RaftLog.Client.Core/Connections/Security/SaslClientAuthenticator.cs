@@ -24,8 +24,8 @@ internal static class SaslClientAuthenticator
         var conversation = CreateConversation(services.Options.Sasl!, services, connection.Address.Host);
         using var disposable = conversation as IDisposable;
         var remedy = conversation is GssapiConversation ? GssapiConversation.Remedy : Remedy;
-        if (conversation is GssapiConversation && GssapiConversation.MayIgnoreKeytab)
-            services.WarnOfSharedTicketCache();
+        if (conversation is GssapiConversation)
+            services.CheckTicketCacheOnce();
         await HandshakeAsync(connection, conversation.Mechanism, timeout, ct).ConfigureAwait(false);
         var lifetimeMs = 0L;
         try
