@@ -199,6 +199,17 @@ has_expired() {
 }
 check "an expired ticket is named as the cause" has_expired
 
+# The library renews a ticket after half of its lifetime, and waits 27 s for that in each request.
+survives_hung_kdc() {
+  local -x KRB5CCNAME=$work/mirror.ticket
+  start_kerberos broker && kadmin.local modprinc -maxlife 8m anna && KRB5_CLIENT_KTNAME=$work/anna.keytab raftlog topic list &&
+    echo second | raftlog produce orders && kill -STOP "${pids[kdc]}" &&
+    launch_mirror "$KRB5CCNAME" env LD_PRELOAD="$preload" FAKETIME=+250s FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 &&
+    within 180 expect '^second$' timeout 10 kcat -b "$servers" -C -t orders -e -q
+}
+check "a mirror uses its valid ticket while the KDC hangs" survives_hung_kdc
+kill -CONT "${pids[kdc]}" && crash standby
+
 awaits_kdc() { stop kdc; KRB5_CLIENT_KTNAME=$work/anna.keytab KRB5CCNAME=MEMORY:cli rejects 'the KDC is unreachable' raftlog topic list; }
 check "a client with a keytab retries a KDC that is down at its start" awaits_kdc
 finish

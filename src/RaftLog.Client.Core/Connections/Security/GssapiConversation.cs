@@ -14,21 +14,12 @@ internal sealed class GssapiConversation(string service, TimeProvider time) : IS
 
     private const byte NoSecurityLayer = 1;
 
-    /// <summary>The system blocks while it asks the KDC, so a hung KDC may get only one thread of the pool.</summary>
-    private static readonly SemaphoreSlim TicketRequests = new(1);
+    private static readonly SlowRequests<Ticket> Requests = new();
 
-    /// <summary>Guarded by <see cref="TicketRequests"/>.</summary>
+    /// <summary>Used by one of <see cref="Requests"/> at a time.</summary>
     private static readonly KeytabLogins Logins = new();
 
-    private readonly NegotiateAuthentication _context = new(
-        new NegotiateAuthenticationClientOptions
-        {
-            Package = "Kerberos",
-            TargetName = service,
-            RequiredProtectionLevel = ProtectionLevel.Sign,
-            RequireMutualAuthentication = true,
-        }
-    );
+    private NegotiateAuthentication? _context;
     private bool _hasChosenLayer;
 
     public string Mechanism => "GSSAPI";
@@ -48,19 +39,14 @@ internal sealed class GssapiConversation(string service, TimeProvider time) : IS
 
     public async ValueTask<byte[]> BeginAsync(CancellationToken ct)
     {
-        await TicketRequests.WaitAsync(ct).ConfigureAwait(false);
-        try
-        {
-            return await Task.Run(GetTicket, ct).ConfigureAwait(false);
-        }
-        finally
-        {
-            TicketRequests.Release();
-        }
+        (_context, var token) = await Requests.RunAsync(service, GetTicket, time, ct).ConfigureAwait(false);
+        return token;
     }
 
     public byte[]? EvaluateChallenge(ReadOnlySpan<byte> token)
     {
+        if (_context is null)
+            throw new InvalidOperationException("The conversation has not begun.");
         if (_hasChosenLayer)
             return null;
         if (!_context.IsAuthenticated)
@@ -83,13 +69,35 @@ internal sealed class GssapiConversation(string service, TimeProvider time) : IS
             : throw new SaslException("The broker's offer of SASL security layers is invalid, or requires one.");
     }
 
-    public void Dispose() => _context.Dispose();
+    public void Dispose() => _context?.Dispose();
 
-    private byte[] GetTicket()
+    private Ticket GetTicket()
+    {
+        var context = new NegotiateAuthentication(
+            new NegotiateAuthenticationClientOptions
+            {
+                Package = "Kerberos",
+                TargetName = service,
+                RequiredProtectionLevel = ProtectionLevel.Sign,
+                RequireMutualAuthentication = true,
+            }
+        );
+        try
+        {
+            return new(context, GetToken(context));
+        }
+        catch
+        {
+            context.Dispose();
+            throw;
+        }
+    }
+
+    private byte[] GetToken(NegotiateAuthentication context)
     {
         if (!Logins.IsDue(time))
             throw LoginFailure();
-        var ticket = _context.GetOutgoingBlob(ReadOnlySpan<byte>.Empty, out var status);
+        var ticket = context.GetOutgoingBlob(ReadOnlySpan<byte>.Empty, out var status);
         if (status == NegotiateAuthenticationStatusCode.UnknownCredentials && File.Exists(Keytab))
         {
             Logins.Failed(time);
@@ -121,5 +129,10 @@ internal sealed class GssapiConversation(string service, TimeProvider time) : IS
 
         static CallFailedException Retriable(string reason) =>
             new(new Problem(ErrorCode.NetworkException, Detail: $"{reason} {Remedy}"), mayHaveArrived: false);
+    }
+
+    private sealed record Ticket(NegotiateAuthentication Context, byte[] Token) : IDisposable
+    {
+        public void Dispose() => Context.Dispose();
     }
 }
