@@ -89,7 +89,9 @@ internal sealed class RecordHistories(DeterministicRandom random)
                             $"{cluster.Name} cannot read offset {next} of {partition.Name}: {cluster.Admin.Client.LastError}"
                         )
                 );
-                next = reading.Lost[^1].End.Offset;
+
+                // The later blocks of a corrupt object can be intact, and name the history.
+                next += 1;
                 continue;
             }
 
