@@ -148,12 +148,21 @@ internal sealed class TieringWatch(
             return $"{partition.Id} is backed up to {manifest?.EndOffset} of {partition.Status.LastStableOffset}: {partition.Tiering.Status}; ";
         return
             Stored(partition.Id)
-                .Except([key, .. Listed(partition.Id, manifest.Catalog.Rows)])
+                .Where(each => each != key)
+                .Except(Listed(partition.Id, manifest.Catalog.Rows))
+                .Where(each => !IsExpiringPage(each, partition.Status.LogStartOffset))
                 .Min(StringComparer.Ordinal)
                 is { } orphan
             ? $"{orphan} outlasts the sweeps: {partition.Tiering.Status}; "
             : "";
     }
+
+    /// <summary>A replaced page stays until its last row has expired, because a rollback may need it.</summary>
+    private bool IsExpiringPage(string key, Offset logStart) =>
+        key.EndsWith(RemoteKeys.PageSuffix, StringComparison.Ordinal)
+        && RemoteObject.RowsOf(swarm.Store.Objects[key]) is var rows
+        && rows[0].Start.Offset <= logStart
+        && logStart < rows[^1].End.Offset;
 
     private async Task ReadAllAsync(Partition partition, CommittedPrefixesAgree committed)
     {
