@@ -12,13 +12,25 @@ public sealed class OutboxModelTests
 {
     private const int UnsavedRecordsEvent = 404;
 
+    /// <summary>A test that runs for minutes counts as hung.</summary>
+    private const int SeedsPerTest = 1000;
+
+    public static TheoryData<int, int> FreshSeeds { get; } =
+    [
+        .. from seeds in Enumerable
+            .Range((int)(RandomRuns.Seed % (int.MaxValue / 2)), RandomRuns.Scale(100))
+            .Chunk(SeedsPerTest)
+        select (seeds[0], seeds.Length),
+    ];
+
     [Fact]
     public Task The_published_records_are_the_committed_units_for_the_fixed_seeds() => RunAsync(1, count: 300);
 
-    [Fact]
+    [Theory]
     [Slow(SlowBecause.Exhaustive)]
-    public Task The_published_records_are_the_committed_units_for_fresh_seeds() =>
-        RunAsync((int)(RandomRuns.Seed % (int.MaxValue / 2)), RandomRuns.Scale(100));
+    [MemberData(nameof(FreshSeeds))]
+    public Task The_published_records_are_the_committed_units_for_fresh_seeds(int firstSeed, int count) =>
+        RunAsync(firstSeed, count);
 
     private static async Task RunAsync(int firstSeed, int count)
     {
