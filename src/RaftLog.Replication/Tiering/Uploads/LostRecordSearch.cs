@@ -1,4 +1,6 @@
 using RaftLog.Primitives;
+using RaftLog.Records;
+using RaftLog.Storage.Log;
 using RaftLog.Storage.Objects;
 
 namespace RaftLog.Replication.Tiering.Uploads;
@@ -41,7 +43,7 @@ internal sealed class LostRecordSearch(LeaderTerm leader, RemoteCatalog catalog)
                 .Where(term => term.Key < leader.Term)
         )
         {
-            if (lacksObjects || HasGap || IsSkipped(term.Key))
+            if (lacksObjects || HasGap || (IsSkipped(term.Key) && term.Any(MayHaveRecords)))
                 return term.Key;
             var termEnd = epochs
                 .Where(row => row.Term > term.Key)
@@ -84,6 +86,10 @@ internal sealed class LostRecordSearch(LeaderTerm leader, RemoteCatalog catalog)
 
         return false;
     }
+
+    /// <summary>False for a gap object, which a restore names after its manifest's term.</summary>
+    private static bool MayHaveRecords(StoredObject stored) =>
+        stored.Bytes >= PartitionLog.EntryHeaderBytes + RecordBatchHeader.Bytes;
 
     private bool IsSkipped(Term? term) =>
         leader.Log.Epochs.Rows.ToArray() is [var first, ..] rows
