@@ -5,7 +5,7 @@
 name: raftlog
 
 x-broker: &broker
-  image: raftlog:0.4.0
+  image: raftlog:0.5.0
   restart: unless-stopped
   # A broker transfers its leaderships and drains, which takes at most 15 s.
   stop_grace_period: 20s

@@ -150,7 +150,7 @@ spec:
             matchLabels: { app: raftlog }
       containers:
         - name: broker
-          image: registry.example.com/raftlog:0.4.0
+          image: registry.example.com/raftlog:0.5.0
           command: [/usr/local/bin/raftlog-broker, --config, /etc/raftlog/broker.yaml]
           # The memory limit is the broker's budget (docs/operating/limits.md). A CPU limit would delay Raft heartbeats.
           resources:

@@ -5,7 +5,7 @@ namespace RaftLog.Server.Observability;
 /// <summary>The version this assembly was built as.</summary>
 public static class BuildIdentity
 {
-    /// <summary>The version without build metadata: <c>0.4.0</c>.</summary>
+    /// <summary>The version without build metadata: <c>0.5.0</c>.</summary>
     public static string Version => ProductVersion.Version;
 
     /// <summary>

@@ -7,7 +7,7 @@ namespace RaftLog.Server.Observability;
 public static class ReadyLine
 {
     /// <summary>
-    /// <c>RaftLog is ready: kafka=localhost:9092 admin=http://localhost:9644 node=1 version=0.4.0 startup=0.41s</c>
+    /// <c>RaftLog is ready: kafka=localhost:9092 admin=http://localhost:9644 node=1 version=0.5.0 startup=0.41s</c>
     /// </summary>
     /// <param name="kafka">The listeners' bound endpoints in configuration order. They are joined by commas.</param>
     /// <param name="admin">The bound admin endpoint. Null prints <c>admin=none</c>.</param>
