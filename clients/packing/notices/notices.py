@@ -15,7 +15,7 @@ from xml.etree import ElementTree
 HERE = Path(__file__).resolve().parent
 CONSOLE = HERE / "../../../src/RaftLog.Server.AdminApi/Console/dist/licenses.txt"
 
-# Licence and copyright of packages whose nuspec has only a licenseUrl, which points to the upstream repository.
+# Licence and copyright of packages whose nuspec has only a licence file, or a licenseUrl that points to the upstream repository.
 # HdrHistogram is in the public domain (CC0), and offered under BSD-2-Clause as well, which is taken here. K4os.Hash.xxHash has a
 # repository and a licence file of its own, apart from those of the two LZ4 packages.
 LINKED = {
@@ -23,6 +23,7 @@ LINKED = {
     "K4os.Compression.LZ4": ("MIT", "Copyright (c) 2017 Milosz Krajewski"),
     "K4os.Compression.LZ4.Streams": ("MIT", "Copyright (c) 2017 Milosz Krajewski"),
     "K4os.Hash.xxHash": ("MIT", "Copyright (c) 2017 Milosz Krajewski"),
+    "Sylvan.Data.Csv": ("MIT", "Copyright (c) 2026 Mark Pflug"),
     "System.Security.Cryptography.ProtectedData": ("MIT", "Copyright (c) .NET Foundation and Contributors"),
 }
 
