@@ -25,6 +25,9 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// <summary>The timeout for a standalone broker to elect itself. This normally takes milliseconds.</summary>
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>The seeds of a new cluster normally register within milliseconds of each other.</summary>
+    private static readonly TimeSpan SeedRegistrationTimeout = TimeSpan.FromSeconds(5);
+
     private readonly BrokerNode _node;
     private readonly PartitionApplier _applier;
     private readonly StateMachineReplica _group;
@@ -188,6 +191,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         Balancer.Start(_state, _stopping.Token);
         _backupWork = Backup?.RunAsync(_stopping.Token) ?? _backupWork;
         await WaitUntilUnfencedAsync(cancellationToken);
+        await WaitForSeedsAsync(cancellationToken);
         NodeLog.Recovered(
             _logger,
             _node.Host.Partitions.Count(),
@@ -313,6 +317,18 @@ internal sealed class ClusterMember : IAsyncDisposable
                 throw await Rejected;
             await Task.Delay(TimeSpan.FromMilliseconds(20), _node.Time, cancellationToken);
         }
+    }
+
+    /// <summary>Keeps clients from creating a new cluster's first topic before it can get all its replicas.</summary>
+    private async Task WaitForSeedsAsync(CancellationToken cancellationToken)
+    {
+        var since = _node.Time.GetTimestamp();
+        while (
+            _state.Committed is { ReplicatesByDefault: true, TopicsByName.Count: 0 } image
+            && !image.MetadataVoters.All(image.Brokers.ContainsKey)
+            && _node.Time.GetElapsedTime(since) < SeedRegistrationTimeout
+        )
+            await Task.Delay(TimeSpan.FromMilliseconds(20), _node.Time, cancellationToken);
     }
 
     private BrokerImage Self(ImmutableArray<BrokerEndpoint> endpoints, PeerEndpoint? peer) =>

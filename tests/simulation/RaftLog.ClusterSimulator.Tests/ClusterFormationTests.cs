@@ -63,6 +63,23 @@ public sealed class ClusterFormationTests
         });
 
     [Fact]
+    public Task The_first_topic_gets_three_replicas_although_a_seed_registers_late() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = new ScenarioCluster(seeds: 3);
+            var first = cluster.StartAsync(1);
+            var others = cluster.StartAllAsync(2, 3);
+            await EventuallyAsync(() => cluster.Log.HasMessage("Broker 1 registered") || first.IsCompleted);
+            cluster.CutOff(3, [1, 2], TimeSpan.FromSeconds(2));
+
+            var metadata = (await first).Member.Metadata;
+            var created = await metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
+
+            Assert.Equal(3, created["orders"].ReplicationFactor);
+            await others;
+        });
+
+    [Fact]
     public Task All_brokers_restarted_are_the_same_cluster_with_the_same_metadata() =>
         SimulateAsync(async () =>
         {

@@ -155,8 +155,12 @@ internal sealed class TopicCreation(
         if (isChosen)
             return TryPlace(topic, out partitions);
 
-        // A new partition needs a majority of running replicas.
-        var running = _image.Brokers.Values.Count(static broker => !broker.IsFenced);
+        // A new partition needs a majority of running replicas. The controller's own majority is running, although
+        // its brokers are still fenced after a restart of the whole cluster.
+        var running = Math.Max(
+            _image.Brokers.Values.Count(static broker => !broker.IsFenced),
+            (_image.MetadataVoters.Count / 2) + 1
+        );
         var factor = running > _defaults.DefaultReplicationFactor / 2 ? _defaults.DefaultReplicationFactor : (short)1;
         while (true)
         {

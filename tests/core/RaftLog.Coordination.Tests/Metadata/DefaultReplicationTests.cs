@@ -18,6 +18,16 @@ public sealed class DefaultReplicationTests
         Assert.Equal(expected, FactorIn(Form(seeds, brokers)));
 
     [Fact]
+    public void Brokers_that_are_still_fenced_after_a_restart_get_their_replicas()
+    {
+        var machine = Form(3, 3);
+        Run(machine, machine.DecideFenceBroker(new NodeId(2), true));
+        Run(machine, machine.DecideFenceBroker(new NodeId(3), true));
+
+        Assert.Equal(3, FactorIn(machine));
+    }
+
+    [Fact]
     public void A_configured_default_wins() => Assert.Equal(1, FactorIn(Form(3, 3, configured: "1")));
 
     [Fact]
