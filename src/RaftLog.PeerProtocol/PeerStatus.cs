@@ -57,4 +57,7 @@ public sealed record PeerStatus(NodeId Node, PeerAddress Address)
     /// <see cref="LastFailure"/> was a refused connection: the host is reachable, but the peer is down.
     /// </summary>
     public bool IsConnectionRefused { get; init; }
+
+    /// <summary><see cref="LastFailure"/> was that the peer belongs to another cluster.</summary>
+    public bool IsOtherCluster { get; init; }
 }

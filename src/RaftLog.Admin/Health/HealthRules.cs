@@ -239,6 +239,13 @@ internal static class HealthRules
                 "Restore the keytab, whose keys 'klist -k' lists, or make the cache's folder writable. The broker needs no restart.",
                 id
             ),
+            { Name: "seeds" } => new(
+                Severity.Warning,
+                ProblemCodes.SeedInOtherCluster,
+                $"On broker {id}, {check.Detail}. A broker that first ran without its seeds has formed its own cluster.",
+                "Keep the data of one cluster, and start the other seeds with empty data directories. If an address is wrong, correct cluster.seeds.",
+                id
+            ),
             { Name: "metadata" } => new(
                 Severity.Warning,
                 ProblemCodes.MetadataUnsound,

@@ -14,6 +14,7 @@ internal static class ProblemCodes
     internal const string DiskFull = "diskFull";
     internal const string DiskLow = "diskLow";
     internal const string Keytab = "keytab";
+    internal const string SeedInOtherCluster = "seedInOtherCluster";
     internal const string TieringFails = "tieringFails";
     internal const string DiskNearlyFull = "diskNearlyFull";
     internal const string DiskOffline = "diskOffline";

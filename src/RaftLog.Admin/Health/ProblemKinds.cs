@@ -9,6 +9,7 @@ internal static class ProblemKinds
     private static readonly (string Code, string? Title)[] Kinds =
     [
         (ProblemCodes.BrokerDown, "Down or unreachable"),
+        (ProblemCodes.SeedInOtherCluster, "A seed belongs to another cluster"),
         (ProblemCodes.Certificate, "Certificate expired"),
         (ProblemCodes.Keytab, "Keytab unusable"),
         (ProblemCodes.DiskOffline, "Log directory offline"),

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using RaftLog.PeerProtocol.Handshake;
 
 namespace RaftLog.PeerProtocol.Connections;
 
@@ -10,10 +11,14 @@ internal sealed record LinkFailure(string Reason, bool IsCertificateRejected = f
     /// <summary>True if the peer's host responded that no process listens on the port.</summary>
     internal bool IsConnectionRefused { get; init; }
 
+    /// <summary>True if the peer belongs to another cluster.</summary>
+    internal bool IsOtherCluster { get; init; }
+
     internal static LinkFailure Of(Exception failure) =>
         new(failure.Message, failure.GetBaseException() is PeerCertificateException)
         {
             IsConnectionRefused =
                 failure.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused },
+            IsOtherCluster = failure is HandshakeRejectedException { Code: HandshakeRejectionCode.Cluster },
         };
 }

@@ -207,6 +207,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
             LastFailure = failure?.Reason,
             IsCertificateRejected = failure is { IsCertificateRejected: true },
             IsConnectionRefused = failure is { IsConnectionRefused: true },
+            IsOtherCluster = failure is { IsOtherCluster: true },
         };
     }
 

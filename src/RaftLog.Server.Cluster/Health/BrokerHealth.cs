@@ -69,6 +69,7 @@ internal sealed class BrokerHealth : IBrokerHealth, IRestartPermission
             .. OptionalChecks(replicaHealth, isFull: !node.Host.AcceptsProduces),
             Clock(node, member),
             .. ShareGroups(node),
+            .. Seeds(node, member),
             .. node.ExpiredCertificates is [_, ..] expired ? (HealthCheck[])[Certificates(expired)] : [],
             .. node.KerberosProblems() is [_, ..] kerberos ? (HealthCheck[])[Kerberos(kerberos)] : [],
         ];
@@ -124,6 +125,27 @@ internal sealed class BrokerHealth : IBrokerHealth, IRestartPermission
                 ),
             ]
             : [];
+
+    /// <summary>Present only while a seed is in another cluster. A registered seed counts as down instead.</summary>
+    private static HealthCheck[] Seeds(BrokerNode node, ClusterMember member)
+    {
+        var ids = (node.Network?.InOtherCluster ?? [])
+            .Select(static seed => seed.Value)
+            .Except(member.Metadata.Image.Brokers.Keys)
+            .Order()
+            .ToList();
+        return ids.Count == 0
+            ? []
+            :
+            [
+                new(
+                    "seeds",
+                    false,
+                    $"cluster.seeds lists {Phrases.Brokers(ids)} of another cluster",
+                    IsRequired: false
+                ),
+            ];
+    }
 
     /// <summary>Checks that need an operator's attention but do not affect readiness.</summary>
     private static IEnumerable<HealthCheck> OptionalChecks(ReplicaHealthSnapshot replicaHealth, bool isFull)

@@ -13,6 +13,9 @@ internal interface IPeerNetwork : IPeerTransport, IPeerCalls, IAsyncDisposable
     /// <summary>The other brokers that are known to be down, because their hosts refuse connections.</summary>
     IReadOnlyCollection<NodeId> Refusing { get; }
 
+    /// <summary>The peers at whose address a broker of another cluster responds.</summary>
+    IReadOnlyCollection<NodeId> InOtherCluster { get; }
+
     /// <summary>The status of the links to other brokers. A broker that is not listed is unreachable.</summary>
     IReadOnlyList<LinkStatus> Links { get; }
 

@@ -99,6 +99,14 @@ internal sealed class MemoryPeers(IPeerWire? wire = null)
         public IReadOnlyCollection<NodeId> Refusing =>
             [.. _peers.Keys.Where(p => !network._ports.ContainsKey(p) && !network._cuts.ContainsKey((Self.Node, p)))];
 
+        public IReadOnlyCollection<NodeId> InOtherCluster =>
+            [
+                .. _peers.Keys.Where(p =>
+                    (Self.ClusterId, network._ports.GetValueOrDefault(p)?.Self.ClusterId) is ({ } own, { } other)
+                    && own != other
+                ),
+            ];
+
         public IReadOnlyList<LinkStatus> Links =>
             [.. Connected.Select(static p => new LinkStatus(p.Value, IsUp: true, RoundTrip: null, Failure: null))];
 

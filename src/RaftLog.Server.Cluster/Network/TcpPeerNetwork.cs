@@ -58,10 +58,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
         );
     }
 
-    public IReadOnlyCollection<NodeId> Connected =>
-        _transport is { } transport
-            ? [.. transport.ListPeers().Where(static p => p.IsConnected).Select(static p => p.Node)]
-            : [];
+    public IReadOnlyCollection<NodeId> Connected => PeersThat(static p => p.IsConnected);
 
     public IReadOnlyList<LinkStatus> Links =>
         [
@@ -72,12 +69,9 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
             ),
         ];
 
-    public IReadOnlyCollection<NodeId> Refusing =>
-        [
-            .. (_transport?.ListPeers() ?? [])
-                .Where(static p => !p.IsConnected && p.IsConnectionRefused)
-                .Select(static p => p.Node),
-        ];
+    public IReadOnlyCollection<NodeId> Refusing => PeersThat(static p => !p.IsConnected && p.IsConnectionRefused);
+
+    public IReadOnlyCollection<NodeId> InOtherCluster => PeersThat(static p => !p.IsConnected && p.IsOtherCluster);
 
     public long MessagesDropped => _transport?.ListPeers().Sum(static p => p.MessagesDropped) ?? 0;
 
@@ -168,4 +162,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     }
 
     private static PeerCallException NotStarted() => new("the network has not been started");
+
+    private List<NodeId> PeersThat(Func<PeerStatus, bool> match) =>
+        [.. (_transport?.ListPeers() ?? []).Where(match).Select(static p => p.Node)];
 }

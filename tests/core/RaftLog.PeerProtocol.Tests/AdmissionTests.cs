@@ -44,7 +44,7 @@ public class AdmissionTests
         Assert.Contains(said, failure.Message, StringComparison.Ordinal);
         await a.LoggedAsync(LogLevel.Error, said);
         await b.LoggedAsync(LogLevel.Warning, said);
-        Assert.False(a.Status.IsConnected);
+        Assert.Equal((false, misfit == "cluster"), (a.Status.IsConnected, a.Status.IsOtherCluster));
     }
 
     [Fact]

@@ -39,6 +39,26 @@ public sealed class GrowthTests
         });
 
     [Fact]
+    public Task Seeds_that_first_ran_alone_report_that_they_are_separate_clusters() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = new ScenarioCluster(seeds: 3);
+            foreach (var id in (int[])[1, 2])
+            {
+                await cluster.StartAsync(id, static options => options.Cluster.Seeds.Clear());
+                await cluster.StopAsync(id);
+            }
+
+            await cluster.StartAllAsync(1, 2);
+
+            var (node, member) = (cluster[1].Node, cluster[1].Member);
+            var check = BrokerHealth
+                .Checks(node, member, new(node, member))
+                .Single(static each => each.Name == "seeds");
+            Assert.Equal("cluster.seeds lists broker 2 of another cluster", check.Detail);
+        });
+
+    [Fact]
     public Task A_seed_finds_a_non_seed_controller_that_joined_while_it_was_down() =>
         SimulateAsync(async () =>
         {

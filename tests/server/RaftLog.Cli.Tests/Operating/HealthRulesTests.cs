@@ -72,6 +72,7 @@ public class HealthRulesTests
             new("storage", false, "any text"),
             new("metadata", true, "any text"),
             new("clock", false, "any text"),
+            new("seeds", false, "any text"),
         ];
 
         var findings = Evaluate(
@@ -79,7 +80,7 @@ public class HealthRulesTests
         );
 
         Assert.Equal(
-            ["diskFull", "replicasUnsound", "underMinInSync", "clock"],
+            ["seedInOtherCluster", "diskFull", "replicasUnsound", "underMinInSync", "clock"],
             findings.Select(static each => each.Code)
         );
     }
