@@ -1,4 +1,5 @@
 using System.Globalization;
+using RaftLog.Configs;
 
 namespace RaftLog.Admin.Text;
 
@@ -60,7 +61,12 @@ internal static class Units
 
     /// <summary>Like <see cref="WithoutUnit"/>, but rejects a size or duration that Kafka would reject.</summary>
     /// <exception cref="FormatException">The message describes the accepted values.</exception>
-    public static string ToKafkaValue(string config, string text)
+    public static string ToKafkaValue(string config, string text) =>
+        config == GroupConfigs.ShareRetryBackoffMs
+            ? string.Join(',', ConfigDefinition.Elements(text).Select(each => ToKafkaNumber(config, each)))
+            : ToKafkaNumber(config, text);
+
+    private static string ToKafkaNumber(string config, string text)
     {
         var value = WithoutUnit(config, text);
         return long.TryParse(value, NumberStyles.Integer, CultureInfo.InvariantCulture, out _) ? value

@@ -1,5 +1,6 @@
 using CsCheck;
 using RaftLog.Admin.Text;
+using RaftLog.Configs;
 using RaftLog.Server.Configuration;
 
 namespace RaftLog.Server.Tests.Observability;
@@ -57,6 +58,20 @@ public class UnitsTests
                 && Units.TryParseMilliseconds(Units.FormatMilliseconds(value), out var milliseconds)
                 && milliseconds == value
             );
+
+    [Fact]
+    public void The_default_of_every_config_is_accepted() =>
+        Assert.All(
+            from registry in (ConfigRegistry[])[BrokerConfigs.Registry, TopicConfigs.Registry, GroupConfigs.Registry]
+            from config in registry.Definitions
+            where config.Default is not null
+            select config,
+            static config => Assert.Equal(config.Default, Units.ToKafkaValue(config.Name, config.Default!))
+        );
+
+    [Fact]
+    public void Each_delay_of_a_list_may_have_a_unit() =>
+        Assert.Equal("1000,60000", Units.ToKafkaValue(GroupConfigs.ShareRetryBackoffMs, "1000, 1m"));
 
     [Theory]
     [InlineData("prot", "port")]
