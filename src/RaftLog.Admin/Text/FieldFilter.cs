@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Numerics;
 using System.Text;
 using System.Text.Json;
 
@@ -28,8 +29,14 @@ internal sealed class FieldFilter
     private readonly string _value;
     private readonly (string Text, Func<int, bool> Accepts) _operator;
 
-    private FieldFilter(string path, (string, Func<int, bool>) comparison, string value) =>
+    /// <summary>True for a condition such as <c>amount&gt;100</c>, which also compares numbers in strings.</summary>
+    private readonly bool _isNumberRange;
+
+    private FieldFilter(string path, (string Text, Func<int, bool>) comparison, string value)
+    {
         (_path, _operator, _value) = (path, comparison, value is ['"', .. var quoted, '"'] ? quoted : value);
+        _isNumberRange = comparison.Text[0] is '<' or '>' && CompareNumbers(value, "0") is not null;
+    }
 
     /// <exception cref="FormatException">The message is <see cref="Syntax"/>.</exception>
     internal static FieldFilter Parse(string text)
@@ -67,6 +74,19 @@ internal sealed class FieldFilter
         : path.StartsWith(name + ".", StringComparison.Ordinal) ? path[(name.Length + 1)..]
         : null;
 
+    /// <summary>Returns null unless both texts are numbers.</summary>
+    private static int? CompareNumbers(string? left, string right) =>
+        CompareAs<decimal>(left, right) ?? CompareAs<double>(left, right);
+
+    private static int? CompareAs<T>(string? left, string right)
+        where T : struct, INumber<T> =>
+        T.TryParse(left, NumberStyles.Float, CultureInfo.InvariantCulture, out var a)
+        && T.TryParse(right, NumberStyles.Float, CultureInfo.InvariantCulture, out var b)
+        && !T.IsNaN(a)
+        && !T.IsNaN(b)
+            ? a.CompareTo(b)
+            : null;
+
     private bool Matches(JsonElement element, string path) =>
         element.ValueKind switch
         {
@@ -81,23 +101,12 @@ internal sealed class FieldFilter
                 && (Compare(element) is { } order ? _operator.Accepts(order) : _operator.Text == "!="),
         };
 
-    /// <summary>
-    /// Compares a number by its value, and anything else as text. Null if only the field is a number.
-    /// </summary>
+    /// <summary>Returns null if a number is compared with anything else.</summary>
     private int? Compare(JsonElement field)
     {
-        if (field.ValueKind != JsonValueKind.Number)
-            return string.CompareOrdinal(
-                field.ValueKind == JsonValueKind.String ? field.GetString() : field.GetRawText(),
-                _value
-            );
-        if (
-            field.TryGetDecimal(out var exact)
-            && decimal.TryParse(_value, NumberStyles.Float, CultureInfo.InvariantCulture, out var wanted)
-        )
-            return exact.CompareTo(wanted);
-        return double.TryParse(_value, NumberStyles.Float, CultureInfo.InvariantCulture, out var rounded)
-            ? field.GetDouble().CompareTo(rounded)
-            : null;
+        var text = field.ValueKind == JsonValueKind.String ? field.GetString() : field.GetRawText();
+        return field.ValueKind == JsonValueKind.Number || _isNumberRange
+            ? CompareNumbers(text, _value)
+            : string.CompareOrdinal(text, _value);
     }
 }

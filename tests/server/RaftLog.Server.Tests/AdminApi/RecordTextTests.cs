@@ -53,6 +53,18 @@ public sealed class RecordTextTests
         Assert.Equal(matches, FieldFilter.Parse(condition).Matches(Encoding.UTF8.GetBytes(Order)));
 
     [Theory]
+    [InlineData("7", "a>100", false)]
+    [InlineData("1200", "a>100", true)]
+    [InlineData("12.50", "a<=12.5", true)]
+    [InlineData("7,5", "a>100", false)]
+    [InlineData("", "a<100", false)]
+    [InlineData("007", "a=7", false)]
+    [InlineData("7", "a>\"100\"", true)]
+    [InlineData("2026-03-01", "a>2026-01", true)]
+    public void A_range_of_numbers_compares_a_string_by_its_value(string field, string condition, bool matches) =>
+        Assert.Equal(matches, FieldFilter.Parse(condition).Matches(Encoding.UTF8.GetBytes($$"""{"a":"{{field}}"}""")));
+
+    [Theory]
     [InlineData("")]
     [InlineData("a=1")]
     [InlineData("""{"a":""")]
