@@ -36,11 +36,11 @@ internal sealed class CsvInput(string name, string? keyColumn)
     )
     {
         var bytes = await InputLines.OpenAsUtf8Async(input, ct);
-        var named = await SkipPreambleAsync(bytes, ct);
+        var named = await CsvSeparator.SkipPreambleAsync(bytes, ct);
         var options = new CsvDataReaderOptions
         {
             HasHeaders = false,
-            Delimiter = separator ?? named,
+            Delimiter = separator ?? named ?? await DetectSeparatorAsync(bytes, ct),
             MaxBufferSize = InputLines.RecordBytesMax,
         };
         using var text = new StreamReader(bytes.AsStream(), StrictUtf8, detectEncodingFromByteOrderMarks: false);
@@ -57,24 +57,17 @@ internal sealed class CsvInput(string name, string? keyColumn)
         }
     }
 
-    /// <summary>Skips empty lines, and Excel's line <c>sep=;</c>. Returns the separator that it names.</summary>
-    private static async Task<char?> SkipPreambleAsync(PipeReader bytes, CancellationToken ct)
-    {
-        for (char? named = null; ; )
+    private async Task<char> DetectSeparatorAsync(PipeReader bytes, CancellationToken ct) =>
+        await CsvSeparator.FindAsync(bytes, ct) switch
         {
-            var head = (await bytes.ReadAtLeastAsync("sep=;\n".Length, ct).AsTask().WaitAsync(ct)).Buffer;
-            var (skipped, separator) = head.Slice(0, Math.Min(head.Length, 6)).ToArray() switch
-            {
-                [(byte)'\r' or (byte)'\n', ..] => (1, named),
-                [.. var key, var value, (byte)'\r' or (byte)'\n'] when key.SequenceEqual("sep="u8) => (6, (char)value),
-                _ => (0, named),
-            };
-            bytes.AdvanceTo(head.GetPosition(skipped));
-            if (skipped == 0)
-                return named;
-            named = separator;
-        }
-    }
+            [var only] => only,
+            var several => throw new CliException(
+                ExitCode.Failed,
+                $"Cannot tell the separator of {name}.",
+                $"Its header has as many of each: {string.Join(' ', several).Replace("\t", "tab", StringComparison.Ordinal)}",
+                "Name the separator with --delimiter."
+            ),
+        };
 
     private async Task<string[]?> NextRowAsync(CsvDataReader csv, CancellationToken ct)
     {

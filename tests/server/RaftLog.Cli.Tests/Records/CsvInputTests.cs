@@ -30,6 +30,7 @@ public class CsvInputTests(LiveCluster live)
     [InlineData("id,note\n1,a\n2\n", "Row 3 of in.csv is not valid. It has 1 field")]
     [InlineData("id,note\n1,a,b\n", "Row 2 of in.csv is not valid. Its field 3 has no name")]
     [InlineData("id,note\n1,a\n2,\"b\n3,c\n", "Row 3 of in.csv is not valid. A quoted field does not end")]
+    [InlineData("id;price,EUR\n1;1,50\n", "Cannot tell the separator of in.csv. Its header has as many of each: , ;")]
     [InlineData("id,id\n1,2\n", "the column id twice")]
     [InlineData("Orders,\nid,note\n", "no column id")]
     [InlineData("id,note\n1,Müller\n", "not valid in UTF-8")]
@@ -39,6 +40,17 @@ public class CsvInputTests(LiveCluster live)
 
         Assert.Contains(message, $"{failure.Message} {failure.Reason}", StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("id;price, EUR\r\n1;1,50\r\n", """{"id":"1","price, EUR":"1,50"}""")]
+    [InlineData("id\tprice, net, EUR\n1\t1,50", """{"id":"1","price, net, EUR":"1,50"}""")]
+    [InlineData("\"a;b;\n;\",id\n1;2,3", """{"a;b;\n;":"1;2","id":"3"}""")]
+    [InlineData("id, price\n1,2", """{"id":"1","price":"2"}""")]
+    public async Task Punctuation_in_a_heading_is_no_separator(string text, string value) =>
+        Assert.Equal(
+            value,
+            Encoding.UTF8.GetString(Assert.Single(await ReadAsync(Encoding.UTF8.GetBytes(text))).Value!)
+        );
 
     [Fact]
     public async Task An_empty_file_has_no_records() => Assert.Empty(await ReadAsync([]));
