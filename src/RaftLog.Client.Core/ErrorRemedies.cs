@@ -27,6 +27,8 @@ internal static class ErrorRemedies
             ErrorCode.OffsetOutOfRange => "Start at an offset that the partition still has, or at Position.Earliest.",
             ErrorCode.CorruptMessage =>
                 "The data was corrupted in transit or on the broker's disk: check the broker's log.",
+            ErrorCode.InconsistentGroupProtocol =>
+                "The id belongs to a share group, or to members with another protocol or assignor. Use another group id, or their settings.",
             ErrorCode.UnsupportedVersion => "Upgrade the client or the broker, whichever is older.",
             ErrorCode.TopicAuthorizationFailed
             or ErrorCode.ClusterAuthorizationFailed

@@ -31,6 +31,25 @@ internal static class ShareGroups
         }
     }
 
+    /// <summary>Fails if the id belongs to a share group.</summary>
+    internal static async Task RejectAsync(Invocation run, AdminClient admin, string id)
+    {
+        try
+        {
+            if (await admin.DescribeGroupAsync(id, run.Token) is { IsShareGroup: true })
+                throw new CliException(
+                    ExitCode.Conflict,
+                    $"Group {id} is a queue.",
+                    "Only share consumers can take its records.",
+                    $"Leave out --group to read the topic. For the queue's state: raftlog queue describe {Phrases.ShellArgument(id)}"
+                );
+        }
+        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound)
+        {
+            // The id is unused.
+        }
+    }
+
     internal static async Task<string?> DeadLetterTopicAsync(Invocation run, AdminClient admin, string id) =>
         (await admin.DescribeGroupConfigAsync(id, run.Token)).GetValueOrDefault(GroupConfigs.DeadLetterTopic).Value
             is { Length: > 0 } topic

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using System.Threading.Channels;
+using RaftLog.Cli.Queues;
 using RaftLog.Cli.Schemas;
 using RaftLog.Cli.Topics;
 using RaftLog.Cli.Transactions;
@@ -126,6 +127,8 @@ internal sealed class Consume : Verb
 
         string[] topics = [.. (await _selection.DescribeAsync(run)).Select(static topic => topic.Name)];
         var client = await run.ConnectAsync();
+        if (group is not null)
+            await ShareGroups.RejectAsync(run, client.Admin, group);
         using var decoder = new RecordDecoder(run, isEnabled: !run.Get(_noDecode));
         var pattern = run.Get(_grep);
         if (pattern is not null && run.Get(_ignoreCase))

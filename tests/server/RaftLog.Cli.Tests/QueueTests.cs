@@ -41,6 +41,19 @@ public class QueueTests(LiveCluster live)
     }
 
     [Theory]
+    [InlineData("")]
+    [InlineData("--dry-run")]
+    public async Task Consume_says_that_a_queue_is_no_consumer_group(string option)
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders");
+
+        var outcome = await scene.RunAsync($"consume orders -g mailers --until end {option}");
+
+        outcome.Fails(ExitCode.Conflict, "is a queue", "raftlog queue describe");
+    }
+
+    [Theory]
     [InlineData(true, "delete")]
     [InlineData(false, "delete")]
     [InlineData(true, "compact")]
