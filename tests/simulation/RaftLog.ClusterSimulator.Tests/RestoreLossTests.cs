@@ -1,5 +1,6 @@
 using RaftLog.Admin.Models;
 using RaftLog.Configs;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -293,8 +294,10 @@ public sealed class RestoreLossTests : RecoveryScenario
             Assert.Contains("disable uploads", Api.LastError, StringComparison.Ordinal);
         });
 
-    [Fact]
-    public Task An_offset_that_a_restore_has_rewound_follows_a_later_trim() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task An_offset_that_a_restore_has_rewound_follows_a_later_trim(bool isElecting) =>
         SimulateAsync(async () =>
         {
             HasBucket = true;
@@ -307,6 +310,14 @@ public sealed class RestoreLossTests : RecoveryScenario
 
             var end = await Cluster.ProduceAsync(Output.Topic, "expired") + 1;
             await Cluster.Operator.TrimAsync(Output, end);
+            if (isElecting)
+            {
+                var leader = Cluster.LeaderOf(Output.Topic)!.Node.Identity.Node.Value;
+                int[] others = [.. Enumerable.Range(1, 5).Except([leader]).Take(3)];
+                await Cluster.MoveAsync(new(TopicNames.ConsumerOffsets, 0), others);
+                await Cluster.Operator.ListOffsetAsync("g", Output); // finds the new coordinator
+                Cluster.Kill(leader);
+            }
 
             Assert.Equal(end, (await Cluster.Operator.FetchOffsetAsync("g", Output)).CommittedOffset);
         });

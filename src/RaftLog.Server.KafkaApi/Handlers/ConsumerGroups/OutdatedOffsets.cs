@@ -13,6 +13,7 @@ namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
 internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, TimeProvider time)
 {
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// Returns the partitions whose offsets may be outdated. A request of all topics has none, because it lists the
@@ -33,7 +34,7 @@ internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, TimeProvider 
         return found;
     }
 
-    /// <summary>Leaves the offset of a partition whose leader does not respond. Never throws.</summary>
+    /// <summary>Leaves the offset of a partition whose leader does not respond in time. Never throws.</summary>
     internal async Task RaiseAsync(OffsetFetchResponse.Group response, HashSet<TopicPartition>? partitions)
     {
         var offsets = (
@@ -43,8 +44,7 @@ internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, TimeProvider 
             where row.CommittedOffset >= 0 && partitions?.Contains(name) == true
             select (Name: name, Row: row)
         ).ToList();
-        using var timeout = new CancellationTokenSource(LookupTimeout, time);
-        var starts = await leaders.FindStartsAsync([.. offsets.Select(static each => each.Name)], timeout.Token);
+        var starts = await FindStartsAsync([.. offsets.Select(static each => each.Name)]);
         foreach (var (name, row) in offsets)
         {
             if (row.CommittedOffset >= starts.GetValueOrDefault(name))
@@ -52,5 +52,23 @@ internal sealed class OutdatedOffsets(LeaderOffsetFetcher leaders, TimeProvider 
             (row.CommittedOffset, row.CommittedLeaderEpoch) = (starts[name], -1);
             row.Metadata = FinishedLetters.RewindMetadata(row.Metadata ?? "");
         }
+    }
+
+    /// <summary>Retries, because consumers rejoin while a recovered partition's leader is not known yet.</summary>
+    private async Task<Dictionary<TopicPartition, long>> FindStartsAsync(List<TopicPartition> missing)
+    {
+        Dictionary<TopicPartition, long> starts = [];
+        using var timeout = new CancellationTokenSource(LookupTimeout, time);
+        while (!timeout.IsCancellationRequested)
+        {
+            foreach (var (name, start) in await leaders.FindStartsAsync(missing, timeout.Token))
+                starts[name] = start;
+            missing.RemoveAll(name => starts.ContainsKey(name) || leaders.Locate(name).Group == default);
+            if (missing.Count == 0)
+                break;
+            await Task.Delay(RetryInterval, time, CancellationToken.None);
+        }
+
+        return starts;
     }
 }
