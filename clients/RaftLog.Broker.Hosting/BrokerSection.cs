@@ -20,7 +20,7 @@ internal static class BrokerSection
             errors.Add(
                 $"{section.Path}: the configuration has no such section. Add it, or call AddRaftLogBroker without one."
             );
-        if (section.Value is not null)
+        if (HasValue(section))
             errors.Add(
                 $"{section.Path}: expected a section, found a plain value. Put the keys of broker.yaml below it."
             );
@@ -33,6 +33,10 @@ internal static class BrokerSection
             : throw new OptionsValidationException(section.Path, typeof(BrokerOptions), errors);
     }
 
+    /// <summary>WebApplicationFactory gives each parent of a test's setting an empty value, which means none.</summary>
+    private static bool HasValue(IConfigurationSection part) =>
+        part.Value is not null && (part.Value.Length > 0 || !part.GetChildren().Any());
+
     private static IEnumerable<KeyValuePair<string, string>> Leaves(IConfigurationSection section, string prefix)
     {
         foreach (var child in section.GetChildren())
@@ -44,7 +48,7 @@ internal static class BrokerSection
                 yield return leaf;
             }
 
-            if (isLeaf || child.Value is not null)
+            if (isLeaf || HasValue(child))
                 yield return KeyValuePair.Create(prefix + child.Key, child.Value ?? "");
         }
     }

@@ -90,7 +90,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     internal void Read(RaftLogClientOptions options)
     {
         _log = options.LoggerFactory.CreateLogger("RaftLog.Client.Hosting");
-        if (section.Value is { } servers)
+        if (PlainValueOf(section) is { } servers)
         {
             options.BootstrapServers = servers;
             if (section.GetChildren().Any(static c => Is(c, nameof(RaftLogClientOptions.BootstrapServers))))
@@ -142,12 +142,16 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         ThrowIfInvalid(section, options);
     }
 
+    /// <summary>WebApplicationFactory gives each parent of a test's setting an empty value, which means none.</summary>
+    private static string? PlainValueOf(IConfigurationSection part) =>
+        part.Value is "" && part.GetChildren().Any() ? null : part.Value;
+
     /// <summary>
     /// Checks that a key has children and no value. The error gives the fix but omits the value, which may be a secret.
     /// </summary>
     private bool HasKeysOnly(IConfigurationSection part, string remedy)
     {
-        if (part.Value is null && part.GetChildren().Any())
+        if (PlainValueOf(part) is null && part.GetChildren().Any())
         {
             // Log a warning instead of failing, because existing applications override sections with null.
             if (IsOverriddenWithNull(part.Path))
@@ -172,7 +176,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         {
             if (source.GetChildKeys([], path).Any())
                 return false;
-            if (source.TryGet(path, out _))
+            if (source.TryGet(path, out var value) && value is null)
                 return true;
         }
 

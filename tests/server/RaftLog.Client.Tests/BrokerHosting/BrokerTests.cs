@@ -118,6 +118,19 @@ public sealed class BrokerTests : IDisposable
     }
 
     [Fact]
+    public async Task The_empty_parents_of_a_test_host_setting_are_ignored()
+    {
+        var builder = Application(new(Section(_folder.FullName)) { ["Broker"] = "", ["Broker:Node"] = "" });
+        builder.Services.AddRaftLogBroker(builder.Configuration.GetSection("Broker"));
+        using var host = builder.Build();
+
+        await host.StartAsync(Cancel);
+        await host.StopAsync(Cancel);
+
+        Assert.NotEmpty(_folder.GetFiles());
+    }
+
+    [Fact]
     public async Task A_missing_config_section_fails_startup_instead_of_using_defaults()
     {
         var builder = Application([]);

@@ -74,6 +74,26 @@ public sealed class ClientTests
     }
 
     [Fact]
+    public void The_empty_parents_of_a_test_host_setting_are_ignored()
+    {
+        var builder = Application(
+            new()
+            {
+                ["RaftLog"] = "",
+                ["RaftLog:BootstrapServers"] = "node1:9092",
+                ["RaftLog:Tls"] = "",
+                ["RaftLog:Tls:ServerName"] = "shop",
+            }
+        );
+        builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"));
+        using var host = builder.Build();
+
+        var options = host.Services.GetRequiredService<IOptions<RaftLogClientOptions>>().Value;
+
+        Assert.Equal(("node1:9092", "shop"), (options.BootstrapServers, options.Tls?.ServerName));
+    }
+
+    [Fact]
     public async Task All_keys_that_are_wrong_are_named_before_anything_starts()
     {
         var builder = Application(
