@@ -11,7 +11,7 @@ internal static class ErrorRemedies
         {
             ErrorCode.NetworkException => "Check the address, and that a broker runs there.",
             ErrorCode.RequestTimedOut =>
-                "The broker is overloaded, unreachable or throttling this client: check its health and the client's quotas, or raise the timeout.",
+                "The broker is overloaded, unreachable, without a controller or throttling this client: check the cluster's health and the client's quotas, or raise the timeout.",
             ErrorCode.UnknownTopicOrPartition => "Create the topic first, or check its name.",
             ErrorCode.LeaderNotAvailable or ErrorCode.NotLeaderOrFollower =>
                 "The partition has no leader: check that a majority of its replicas are online.",
@@ -19,7 +19,7 @@ internal static class ErrorRemedies
                 "Start the offline brokers, or lower the topic's min.insync.replicas.",
             ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge =>
                 "Send smaller records, or raise the topic's max.message.bytes.",
-            ErrorCode.InvalidRecord => "Correct the record. A compacted topic accepts only records with a key.",
+            ErrorCode.InvalidRecord => "Correct the record, or the topic config that rejects it.",
             ErrorCode.InvalidTimestamp => "Check the record's timestamp, and the clocks of both machines.",
             ErrorCode.InvalidTopicException =>
                 "A topic name has 1 to 249 letters, digits, dots, underscores and hyphens.",

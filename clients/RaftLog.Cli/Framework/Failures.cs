@@ -107,6 +107,10 @@ internal static class Failures
         {
             ErrorCode.NetworkException =>
                 "A broker is down, or unreachable at its advertised address. See: raftlog cluster health",
+            ErrorCode.RequestTimedOut =>
+                "Too many brokers may be down or overloaded, or quotas may throttle this client. Raise --timeout, or see: raftlog cluster health",
+            ErrorCode.InvalidRecord =>
+                "Correct the record. With produce, --key adds a missing key, and --subject encodes a value with its schema.",
             ErrorCode.UnknownTopicOrPartition => "List the topics: raftlog topic list",
             ErrorCode.BrokerNotAvailable => "List the brokers: raftlog cluster nodes",
             ErrorCode.TransactionalIdNotFound => "List the transactional ids: raftlog txn list",
@@ -115,7 +119,7 @@ internal static class Failures
                 "Choose another name, or keep the existing topic: raftlog topic create --if-not-exists",
             ErrorCode.InvalidConfig => "List a topic's configs and their values: raftlog topic config get TOPIC --all",
             ErrorCode.InvalidReplicationFactor =>
-                "Use a replication factor that does not exceed the number of brokers.",
+                "Start more brokers, or lower the replication factor. If none was given, lower the brokers' default.replication.factor.",
             ErrorCode.NonEmptyGroup => "Stop the group's consumers first. List them: raftlog group describe GROUP",
             _ => null,
         };
