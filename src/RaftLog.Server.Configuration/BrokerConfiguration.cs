@@ -119,9 +119,14 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         overrides.ApplyEnvironment(variables);
         overrides.ApplySettings(settings);
         overrides.ReportMisspeltVariables();
-        var warnings = new VariablePlaceholders(variables, errors).Apply(tree);
+        var placeholders = new VariablePlaceholders(variables, errors);
+        var warnings = placeholders.Apply(tree);
         var bound = Bind(keys, tree, errors, kafka);
-        return bound with { Warnings = [.. warnings, .. bound.Warnings] };
+        return bound with
+        {
+            Errors = [.. bound.Errors.Select(placeholders.Explain)],
+            Warnings = [.. warnings, .. bound.Warnings],
+        };
     }
 
     /// <summary>

@@ -49,6 +49,9 @@ internal sealed class KafkaConfigsKey(
                 case RawKind.Scalar:
                     BindConfig(owner, config, child, childPath, errors);
                     break;
+                case RawKind.List:
+                    errors.Add(child.Origin, childPath, "expected a value, found a list; join its items with commas");
+                    break;
                 default:
                     errors.Add(
                         child.Origin,
@@ -97,8 +100,9 @@ internal sealed class KafkaConfigsKey(
             return $"is not a {kind}; it belongs under '{other}'";
         if (TopicFormOf(config, value) is { } replacement)
             return $"is Kafka's name for a topic default; write '{replacement}' under 'topicDefaults'";
-        return $"unknown {kind}"
-            + (Suggestion.For(config, namesOf(rules)) is { } near ? $"; did you mean '{near}'?" : "");
+        var near = Suggestion.For(config, namesOf(rules))
+            ?? namesOf(rules).FirstOrDefault(each => each.EndsWith($".{config}", StringComparison.Ordinal));
+        return $"unknown {kind}" + (near is null ? "" : $"; did you mean '{near}'?");
     }
 
     /// <summary>

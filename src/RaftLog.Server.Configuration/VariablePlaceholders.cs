@@ -12,7 +12,9 @@ internal sealed partial class VariablePlaceholders(
 )
 {
     internal const string Key = "expandVariables";
+    private const string Advice = $"to expand ${{NAME}} and ~, set {Key}: true";
 
+    private readonly HashSet<string> _unexpanded = [];
     private readonly ILookup<string, string> _variables = environment.ToLookup(
         static each => each.Key,
         static each => each.Value
@@ -26,21 +28,33 @@ internal sealed partial class VariablePlaceholders(
         tree.ReplaceScalars(
             (path, node) =>
             {
-                if (node.Origin.Source != OriginKind.File || !Placeholder().IsMatch(node.Text))
+                if (node.Origin.Source != OriginKind.File)
+                    return node;
+                if (Unsupported().IsMatch(node.Text))
+                    warnings.Add(
+                        $"{node.Origin.Text}: {path} has a $ that is taken as text; write ${{NAME}} for an environment variable, and {{node.id}} for the broker's id"
+                    );
+                if (!Placeholder().IsMatch(node.Text))
                     return node;
                 if (isOn)
                     return ConfigNode.Scalar(
                         node.Origin,
                         Placeholder().Replace(node.Text, match => ValueOf(match, path, node))
                     );
-                warnings.Add(
-                    $"{node.Origin.Text}: {path} has a placeholder, which is taken as text; to expand ${{NAME}} and ~, set {Key}: true"
-                );
+                _unexpanded.Add(path);
+                warnings.Add($"{node.Origin.Text}: {path} has a placeholder, which is taken as text; {Advice}");
                 return node;
             }
         );
         return warnings;
     }
+
+    /// <summary>Adds the advice to the error of a value with a placeholder, because errors hide warnings.</summary>
+    internal ConfigError Explain(ConfigError error) =>
+        _unexpanded.Contains(error.Path) ? error with { Problem = $"{error.Problem}; {Advice}" } : error;
+
+    [GeneratedRegex(@"^\$[A-Z_][A-Z0-9_]*(?=$|[/\\:])|\$\{node\.id\}")]
+    private static partial Regex Unsupported();
 
     [GeneratedRegex(@"^~(?=$|[/\\])|\$\$\{|\$\{(?<name>[A-Za-z_][A-Za-z0-9_]*)(?::-(?<default>[^}]*))?\}")]
     private static partial Regex Placeholder();

@@ -32,6 +32,10 @@ internal sealed class ConfigShow : Verb
                 { "source", entry.Source ?? "default" },
             });
         run.Output.List("BrokerConfigList", rows, "All keys have their default values. To see them, add --all.");
+        if (run.Get(_all) && run.Output.IsHumanReadable)
+            run.Terminal.WriteInfo(
+                "topicDefaults, groups and transactions hold Kafka's configs, and only those that are set are listed. A running broker shows the others: raftlog cluster config get --all"
+            );
         return Task.CompletedTask;
     }
 }

@@ -34,12 +34,35 @@ public class UnintendedConfigurationTests
     public void A_leading_tilde_is_the_home_directory(string text, string expanded) =>
         Assert.Equal(expanded, Parse($"expandVariables: true\nnode: {{ dataDir: '{text}' }}").Options.Node.DataDir);
 
+    [Theory]
+    [InlineData("$HOME/data")]
+    [InlineData("data-${node.id}")]
+    public void A_dollar_sign_that_is_never_expanded_is_reported(string text) =>
+        Assert.Contains(
+            "has a $ that is taken as text",
+            Assert.Single(Parse($"expandVariables: true\nnode: {{ dataDir: '{text}' }}").Warnings),
+            StringComparison.Ordinal
+        );
+
+    [Fact]
+    public void The_variable_of_an_application_is_explained() =>
+        Assert.EndsWith(
+            "unset it for the broker",
+            Assert.Single(
+                BrokerConfiguration.Parse("broker.yaml", "", [new("RaftLog__BootstrapServers", "a")], []).Lines()
+            ),
+            StringComparison.Ordinal
+        );
+
     [Fact]
     public void A_value_from_the_command_line_is_not_expanded() =>
         Assert.Equal("${NAME}", Parse("expandVariables: true", "cluster.name=${NAME}").Options.Cluster.Name);
 
     [Theory]
     [InlineData("expandVariables: true\nnode:\n  rack: a${UNSET}", "needs the environment variable UNSET")]
+    [InlineData("admin:\n  port: ${PORT}", "set expandVariables: true")]
+    [InlineData("topicDefaults: { replication.factor: 3 }", "did you mean 'default.replication.factor'?")]
+    [InlineData("topicDefaults: { cleanup.policy: [compact, delete] }", "join its items with commas")]
     [InlineData("node.id: 2", "write 'id' indented under 'node:'")]
     [InlineData("broker.id: 2", "Kafka's broker.id is node.id here")]
     [InlineData("log.dirs: /data", "Kafka's log.dirs is node.dataDir here")]
