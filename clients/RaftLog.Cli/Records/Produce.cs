@@ -87,26 +87,18 @@ internal sealed class Produce : Verb
     {
         CheckOptions(run);
         var topic = run.Get(_topic);
-        await using var file = run.Get(_file) is { } path and not "-"
-            ? UserFile.Open("--file", run.CliEnvironment.FullPath(path))
-            : null;
+        await using var file = OpenFile(run);
         var client = await run.ConnectAsync();
         var (encodeKey, encodeValue) = (
             await _keySchema.CreateEncoderAsync(run),
             await _valueSchema.CreateEncoderAsync(run)
         );
-        if (file is null && run.CliEnvironment.IsStdinTerminal)
+        var isTyped = file is null && run.CliEnvironment.IsStdinTerminal;
+        if (isTyped)
             run.Terminal.WriteInfo(
                 $"Type one record per line. To finish, press {(OperatingSystem.IsWindows() ? "Ctrl-Z" : "Ctrl-D")}."
             );
-        var records = ReadAsync(run, file ?? run.CliEnvironment.In);
-        records = records.Select(each =>
-            each with
-            {
-                Key = encodeKey(each.Key, each.Line),
-                Value = encodeValue(each.Value, each.Line),
-            }
-        );
+        var records = EncodedRecordsOf(file ?? run.CliEnvironment.In);
         if (run.IsDryRun)
         {
             var count = await CheckAsync(client, topic, records, run.Token);
@@ -119,8 +111,28 @@ internal sealed class Produce : Verb
             return;
         }
 
-        await RecordSink.WriteAsync(run, client, topic, run.Get(_compression), records);
+        // A table is corrected and saved as a whole, so its import could not resume after an invalid row.
+        if (file is { CanSeek: true } && run.Get(_format) is { IsCsv: true })
+        {
+            await using var again = OpenFile(run);
+            await CheckAsync(client, topic, EncodedRecordsOf(again!), run.Token);
+        }
+
+        await RecordSink.WriteAsync(run, client, topic, run.Get(_compression), records, showsProgress: !isTyped);
+
+        IAsyncEnumerable<OutgoingRecord> EncodedRecordsOf(Stream input) =>
+            ReadAsync(run, input)
+                .Select(each =>
+                    each with
+                    {
+                        Key = encodeKey(each.Key, each.Line),
+                        Value = encodeValue(each.Value, each.Line),
+                    }
+                );
     }
+
+    private FileStream? OpenFile(Invocation run) =>
+        run.Get(_file) is { } path and not "-" ? UserFile.Open("--file", run.CliEnvironment.FullPath(path)) : null;
 
     private void CheckOptions(Invocation run)
     {

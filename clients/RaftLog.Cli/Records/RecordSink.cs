@@ -7,7 +7,7 @@ namespace RaftLog.Cli.Records;
 /// Produces records to a topic, pipelined and in order, and prints their partitions and offsets. It also prints them
 /// after a failure, so the user knows what not to resend.
 /// </summary>
-internal sealed class RecordSink(string topic)
+internal sealed class RecordSink(string topic, bool showsProgress)
 {
     /// <summary>The grace period for in-flight records after Ctrl-C.</summary>
     private static readonly TimeSpan ShutdownGracePeriod = TimeSpan.FromSeconds(5);
@@ -39,10 +39,11 @@ internal sealed class RecordSink(string topic)
         RaftLogClient client,
         string topic,
         CompressionCodec compression,
-        IAsyncEnumerable<OutgoingRecord> records
+        IAsyncEnumerable<OutgoingRecord> records,
+        bool showsProgress
     )
     {
-        var sink = new RecordSink(topic);
+        var sink = new RecordSink(topic, showsProgress);
         var producer = client.CreateProducer(
             run.ClientSettings.Apply(
                 new ProducerOptions<byte[], byte[]>
@@ -110,7 +111,8 @@ internal sealed class RecordSink(string topic)
             DrainCompleted();
             if (_failure is not null)
                 return;
-            run.Terminal.Progress(progress);
+            if (showsProgress)
+                run.Terminal.Progress(progress);
         }
     }
 

@@ -67,6 +67,18 @@ public class CsvInputTests(LiveCluster live)
         Assert.Equal("""7={"id":"7","a,b":"1,5"}""", read.Out.TrimEnd());
     }
 
+    [Fact]
+    public async Task A_file_with_an_invalid_row_writes_nothing()
+    {
+        var (shell, topic) = (live.Administrator(), $"csv-{Guid.NewGuid():N}");
+        await shell.DoAsync($"topic create {topic} -p 1");
+        shell.Write("in.csv", "id,note\n1,a\n2\n");
+
+        (await shell.RunAsync($"produce {topic} -f csv --file in.csv")).Fails(ExitCode.Failed, "Row 3");
+
+        Assert.Empty((await shell.DoAsync($"consume {topic} --until end")).Out);
+    }
+
     private static async Task<List<OutgoingRecord>> ReadAsync(byte[] bytes) =>
         await new CsvInput("in.csv", "id")
             .ReadAsync(new MemoryStream(bytes), separator: null, TestContext.Current.CancellationToken)
