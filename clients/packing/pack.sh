@@ -89,10 +89,10 @@ notices() {
   python3 "$packing/notices/notices.py" "$1" "$work"/restored/obj/RaftLog.{Broker,Cli}/project.assets.json >"$2/THIRD-PARTY-NOTICES.txt"
 }
 
-# manual FOLDER: copies the docs, which both programs' messages refer to.
+# manual FOLDER: copies the docs, which both programs' messages refer to, and the pages that they link.
 manual() {
-  install -D -m 644 -t "$1" "$repository/README.md" "$repository/LICENSE" "$repository/broker.schema.json"
-  cp -r --no-preserve=mode "$repository/docs" "$1"
+  install -D -m 644 -t "$1" "$repository"/{README.md,SECURITY.md,CONTRIBUTING.md,LICENSE,broker.schema.json}
+  (cd "$repository" && cp -r --parents --no-preserve=mode docs clients/README.md clients/*/README.md "$1")
   notices $runtime "$1"
 }
 
