@@ -526,7 +526,7 @@ public class ConfigurationErrorTests
                 "broker.yaml:2:3: topicDefaults.group.max.size: is not a topic config; it belongs under 'groups'",
                 "broker.yaml:6:3: groups.group.max.sise: unknown group coordinator config; did you mean 'group.max.size'?",
                 "broker.yaml:7:3: groups.retention.ms: is not a group coordinator config; it belongs under 'topicDefaults'",
-                "broker.yaml:8:3: groups.session: expected a value, found a list; write the name with its dots, as Kafka does",
+                "broker.yaml:8:3: groups.session: expected a value, found a list; join its items with commas",
             ],
             configuration.Lines()
         );
