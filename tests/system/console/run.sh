@@ -4,7 +4,7 @@
 #   tests/system/console/run.sh BROKER measure    how quick it is with 1,000 topics and 10,000 groups
 #   tests/system/console/run.sh BROKER cpu        what an open page costs those brokers, and what none does (Linux only)
 #   tests/system/console/run.sh BROKER picture    makes docs/operating/console.png
-# BROKER is the executable. Needs Node.js 20.19 or newer, and Chromium on the PATH or named by RAFTLOG_CHROMIUM.
+# BROKER is the executable. Needs Node.js 26, and Chromium on the PATH or named by RAFTLOG_CHROMIUM.
 set -u
 broker=${1:?usage: run.sh BROKER [measure|cpu|picture]}
 . "$(dirname "$0")/../lib.sh"
