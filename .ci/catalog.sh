@@ -14,12 +14,12 @@ parts=(tests client_model clients interop simulator packages arm64 storage clust
 # The previous release's commit and highest format level.
 previous_commit=bcabc252 previous_level=9
 
-chaos=$PWD/tests/system/RaftLog.Chaos/bin/Release/net10.0/RaftLog.Chaos
-snippets=$PWD/tests/system/RaftLog.Snippets/bin/Release/net10.0/RaftLog.Snippets
-simulator=$PWD/tests/simulation/RaftLog.Simulator/bin/Release/net10.0/RaftLog.Simulator
-cluster_simulator=$PWD/tests/simulation/RaftLog.ClusterSimulator/bin/Release/net10.0/RaftLog.ClusterSimulator
-fuzzer=$PWD/tests/simulation/RaftLog.Fuzz/bin/Release/net10.0/RaftLog.Fuzz
-bug_bank=$PWD/tests/simulation/RaftLog.BugBank/bin/Release/net10.0/RaftLog.BugBank
+chaos=$PWD/tests/system/RaftLog.Chaos/bin/Release/net11.0/RaftLog.Chaos
+snippets=$PWD/tests/system/RaftLog.Snippets/bin/Release/net11.0/RaftLog.Snippets
+simulator=$PWD/tests/simulation/RaftLog.Simulator/bin/Release/net11.0/RaftLog.Simulator
+cluster_simulator=$PWD/tests/simulation/RaftLog.ClusterSimulator/bin/Release/net11.0/RaftLog.ClusterSimulator
+fuzzer=$PWD/tests/simulation/RaftLog.Fuzz/bin/Release/net11.0/RaftLog.Fuzz
+bug_bank=$PWD/tests/simulation/RaftLog.BugBank/bin/Release/net11.0/RaftLog.BugBank
 interop=tests/system/interop
 programs=tests/system/programs
 broker=$cache/broker/raftlog-broker

@@ -47,7 +47,7 @@ install_tool() {
     helm3) conda_install helm3 'kubernetes-helm<4' && PATH=$cache/helm3/bin:$PATH ;;
     kubernetes) conda_install kubernetes kubernetes-server kubernetes-client etcd && PATH=$cache/kubernetes/bin:$PATH ;;
     s3) conda_install s3 seaweedfs garage && PATH=$PATH:$cache/s3/bin ;;
-    azurite) npm_install --prefix "$cache/azurite" azurite@3.37.0 && PATH=$PATH:$cache/azurite/node_modules/.bin ;;
+    azurite) npm_install --prefix "$cache/azurite" azurite@3.38.0 && PATH=$PATH:$cache/azurite/node_modules/.bin ;;
     arm64) apt_install qemu-user clang gcc-aarch64-linux-gnu libc6-dev-arm64-cross ;;
     postgres) [ -d /usr/lib/postgresql ] || { conda_install postgres postgresql && PATH=$cache/postgres/bin:$PATH; } ;;
     mariadb) apt_install mariadb-server ;;
@@ -55,7 +55,7 @@ install_tool() {
     legacy-clients) apt_install python3-xxhash && npm_install --prefix tests/system/interop/kafka-node ;;
     kerberos) apt_install krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit python3-gssapi faketime ;;
     botocore) apt_install python3-botocore ;;
-    pwsh) timeout 5m dotnet tool install PowerShell --version 7.6.10 --tool-path "$cache/pwsh" >/dev/null && PATH=$PATH:$cache/pwsh ;;
+    pwsh) timeout 5m dotnet tool install PowerShell --version 7.7.1 --tool-path "$cache/pwsh" >/dev/null && PATH=$PATH:$cache/pwsh ;;
     *) abort "install_tool" "there is no tool '$1'" ;;
   esac
 }
@@ -106,7 +106,9 @@ build_release() {
   git cat-file -e "$1^{commit}" 2>/dev/null || return
   step "build of release $1"
   mkdir -p "$source" "$cache/releases" && git archive "$1" | tar -x -C "$source"
-  logged dotnet build "$source/broker" -c Release -v q -nologo -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false ||
+  # The release may target an earlier .NET.
+  cp global.json "$source"
+  logged dotnet build "$source/broker" -c Release -v q -nologo -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:RollForward=Major ||
     abort "build of release $1" "see the compiler's errors above"
-  mv "$source/broker/bin/Release/net10.0" "$cache/releases/$1"
+  mv "$source"/broker/bin/Release/net* "$cache/releases/$1"
 }

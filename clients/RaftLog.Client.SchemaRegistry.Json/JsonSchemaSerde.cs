@@ -163,7 +163,9 @@ public sealed class JsonSchemaSerde<T>
             TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
         };
         options.MakeReadOnly();
+#pragma warning disable CA2263 // The generic overload needs .NET 11.
         return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+#pragma warning restore CA2263
     }
 
     /// <summary>Returns a contract that requires the same properties as the derived schema.</summary>
@@ -190,6 +192,8 @@ public sealed class JsonSchemaSerde<T>
                         );
             }),
         };
+#pragma warning disable CA2263 // The generic overload needs .NET 11.
         return (JsonTypeInfo<T>)strict.GetTypeInfo(typeof(T));
+#pragma warning restore CA2263
     }
 }

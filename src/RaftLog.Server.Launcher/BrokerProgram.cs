@@ -35,10 +35,10 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
         switch (commandLine.Verb)
         {
             case BrokerVerb.Help:
-                await stdout.WriteLineAsync(BrokerCommandLine.Usage);
+                await stdout.WriteLineAsync(BrokerCommandLine.Usage, stop);
                 return ExitCode.Stopped;
             case BrokerVerb.Version:
-                await stdout.WriteLineAsync($"raftlog-broker {BuildIdentity.Version} ({BuildIdentity.Commit})");
+                await stdout.WriteLineAsync($"raftlog-broker {BuildIdentity.Version} ({BuildIdentity.Commit})", stop);
                 return ExitCode.Stopped;
             default:
                 var configuration = BrokerConfiguration.Load(

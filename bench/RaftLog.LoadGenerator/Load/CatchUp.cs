@@ -43,7 +43,7 @@ internal sealed class CatchUp : ILoad
         var reading = ReadAsync(stop.Token);
         var start = Stopwatch.GetTimestamp();
         while (Stopwatch.GetElapsedTime(start) < duration && !reading.IsCompleted)
-            await Task.WhenAny(reading, Task.Delay(duration));
+            await reading.WaitAsync(duration).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await stop.CancelAsync();
         await reading;
     }

@@ -55,7 +55,9 @@ public static class Serdes
         ArgumentNullException.ThrowIfNull(options);
         options.MakeReadOnly(populateMissingResolver: true);
         var writerOptions = new JsonWriterOptions { Encoder = options.Encoder, Indented = options.WriteIndented };
+#pragma warning disable CA2263 // The generic overload needs .NET 11.
         return new JsonSerde<T>((JsonTypeInfo<T>)options.GetTypeInfo(typeof(T)), writerOptions);
+#pragma warning restore CA2263
     }
 
     /// <summary>

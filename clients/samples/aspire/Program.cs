@@ -1,4 +1,7 @@
 var builder = DistributedApplication.CreateBuilder(args);
 var kafka = builder.AddRaftLog("kafka");
-builder.AddProject<Projects.Hello>("hello").WithArgs(kafka.Resource.ConnectionStringExpression).WaitFor(kafka);
+builder
+    .AddDotnetProject("hello", "../hello/Hello.csproj")
+    .WithArgs(kafka.Resource.ConnectionStringExpression)
+    .WaitFor(kafka);
 builder.Build().Run();

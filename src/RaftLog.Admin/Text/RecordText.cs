@@ -53,7 +53,7 @@ internal static class RecordText
             var length = 1;
             if (TryReadEscape(rest, out var rune))
             {
-                text.Append(rune.Value is '"' or '\\' ? "\\" : "").Append(rune.ToString());
+                text.Append(rune.Value is '"' or '\\' ? "\\" : "").Append($"{rune}");
                 length = EscapeLength * rune.Utf16SequenceLength;
             }
             else if (rest is ['\\', _, ..])

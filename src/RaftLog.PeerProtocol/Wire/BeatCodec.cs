@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using RaftLog.Primitives;
 
@@ -177,6 +178,7 @@ internal sealed class BeatCodec
         return _uuids.Count - 1;
     }
 
+    [SuppressMessage("Maintainability", "CA1517", Justification = "The loop writes to the rows by reference.")]
     private static bool TryReadIdentity(ref BodyReader reader, Span<Beat> rows, ReadOnlySpan<Guid> uuids)
     {
         foreach (ref var row in rows)
@@ -220,6 +222,7 @@ internal sealed class BeatCodec
         return true;
     }
 
+    [SuppressMessage("Maintainability", "CA1517", Justification = "The loop writes to the rows by reference.")]
     private static bool TryReadNumbers(ref BodyReader reader, Span<Beat> rows)
     {
         var before = 0L;

@@ -44,7 +44,9 @@ internal sealed class ElectionCall<TRequest, TRow>(
     private static T Decode<T>(ReadOnlyMemory<byte> bytes) =>
         JsonSerializer.Deserialize(bytes.Span, InfoOf<T>()) ?? throw new JsonException("The message is null.");
 
+#pragma warning disable CA2263 // The generic overload needs .NET 11.
     private static JsonTypeInfo<T> InfoOf<T>() => (JsonTypeInfo<T>)ElectionJson.Default.Options.GetTypeInfo(typeof(T));
+#pragma warning restore CA2263
 }
 
 [JsonSourceGenerationOptions(

@@ -158,8 +158,9 @@ internal sealed class PartitionApplier
         var settled = Task.WhenAll(
             groups.Select(group => _host.TryGet(group, out var partition) ? partition.Settled : Task.CompletedTask)
         );
-        if (!settled.IsCompleted)
-            await Task.WhenAny(settled, Task.Delay(timeout, _time));
+        await settled
+            .WaitAsync(timeout, _time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
     /// <summary>Applies the queued image and stops the loop.</summary>

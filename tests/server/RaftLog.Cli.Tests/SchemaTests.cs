@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using RaftLog.Testing;
 
 namespace RaftLog.Cli.Tests;

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using RaftLog.Chaos.Releases;
 using RaftLog.Client;
 using RaftLog.Protocol;

@@ -77,7 +77,7 @@ internal sealed class NamedSuites(string root)
     {
         var temporary = Directory.CreateTempSubdirectory("raftlog-bugbank-");
         var start = new ProcessStartInfo(
-            Path.Combine(root, "tests/system/RaftLog.Chaos/bin/Release/net10.0/RaftLog.Chaos"),
+            Path.Combine(root, "tests/system/RaftLog.Chaos/bin/Release/net11.0/RaftLog.Chaos"),
             [.. suite.Split(' '), "--broker", Path.Combine(root, "broker/bin/bugbank/Release/raftlog-broker")]
         )
         {

@@ -3,8 +3,8 @@
 # runs the first example in each package's README. Then repeats the examples with project references to a git clone.
 # The examples run as written, without arguments, so each gets a network namespace with a broker on the default ports.
 #   tests/system/programs/install.sh BROKER
-# The programs of the client packages also run on .NET 8, if `dotnet` has that runtime or RAFTLOG_DOTNET8 names a
-# `dotnet` executable that has it.
+# The programs are also built for .NET 10. Those of the client packages also run on .NET 8, if `dotnet` has that runtime
+# or RAFTLOG_DOTNET8 names a `dotnet` executable that has it.
 set -u
 broker=$(realpath "${1:?usage: install.sh BROKER}")
 . "$(dirname "$0")/../lib.sh"
@@ -16,29 +16,35 @@ packages+=" $(echo RaftLog.Client.SchemaRegistry{,.Avro,.Json,.Protobuf})"
 version=0.0.0-commit.$(date +%s)
 dotnet8=${RAFTLOG_DOTNET8:-dotnet}
 
+# An Aspire app host fetches its orchestrator with dnx.
+PATH=$PATH:$(dirname "$(readlink -f "$(command -v dotnet)")")
+
+reference() { echo "<PackageReference Include=\"$1\" Version=\"$2\" />"; }
+
 # program PACKAGE FROM REFERENCE [README]: builds and runs the README's example in a new project with one reference.
 # The programs of one FROM share the broker's data: the handler's example reads the records of the client's example.
 program() {
-  local package=$1 folder=$work/$2/$1 readme=${4:-$clone/clients/$1/README.md} host="" sdk="" harmless=ASPIRE010 framework=net10.0 runner=dotnet
-  [ "$2" = a-folder-on-net8 ] && framework=net8.0 runner=$dotnet8
+  local package=$1 folder=$work/$2/$1 readme=${4:-$clone/clients/$1/README.md} host="" harmless="" framework=net11.0 platform='11.0.*' runner=dotnet
+  [ "$2" = a-folder-on-net10 ] && framework=net10.0 platform='10.0.*'
+  [ "$2" = a-folder-on-net8 ] && framework=net8.0 platform='10.0.*' runner=$dotnet8
   mkdir -p "$folder"
   block csharp "$readme" >"$folder/Program.cs"
   case $package in
-    RaftLog.Client.Hosting | RaftLog.Broker.Hosting) host='<PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.*" />' ;;
+    RaftLog.Client.Hosting | RaftLog.Broker.Hosting) host=$(reference Microsoft.Extensions.Hosting "$platform") ;;
     RaftLog.Client.EntityFrameworkCore)
-      host='<PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.*" /><PackageReference Include="Microsoft.EntityFrameworkCore.Sqlite" Version="10.0.*" />'
+      host=$(reference Microsoft.Extensions.Hosting "$platform")$(reference Microsoft.EntityFrameworkCore.Sqlite "$platform")
       harmless="$harmless;NU1603"
       ;;
-    RaftLog.Aspire.Hosting) sdk=$(grep -h '<Sdk Name="Aspire' "$clone/clients/samples/aspire/"*.csproj) ;;
+    RaftLog.Aspire.Hosting) host=$(reference Aspire.Hosting.AppHost '17.*') ;;
   esac
   # Allow NU1603 for a clone: only the packages declare which versions are acceptable if a registry lacks the lowest.
   [ "$2" = a-clone ] && harmless="$harmless;NU1603"
   cat >"$folder/Program.csproj" <<END
 <Project Sdk="Microsoft.NET.Sdk">
-  $sdk
   <PropertyGroup>
     <OutputType>Exe</OutputType>
     <TargetFramework>$framework</TargetFramework>
+    <RollForward>Major</RollForward>
     <ImplicitUsings>enable</ImplicitUsings>
     <Nullable>enable</Nullable>
     <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
@@ -51,7 +57,7 @@ END
     fail "the program of $package, from $2: builds" "$work/build"
     return
   fi
-  if [ -n "$sdk" ]; then
+  if [ "$package" = RaftLog.Aspire.Hosting ]; then
     app_host "the program of $package, from $2" "$folder"
     return
   fi
@@ -95,18 +101,22 @@ cat >"$work/a-folder/nuget.config" <<END
   <config><add key="globalPackagesFolder" value="$work/installed" /></config>
 </configuration>
 END
-for package in $packages; do program "$package" a-folder "<PackageReference Include=\"$package\" Version=\"$version\" />"; done
+for package in $packages; do program "$package" a-folder "$(reference "$package" "$version")"; done
 
-has_no_assembly_twice() { ! basename -a "$work"/installed/raftlog.*/*/lib/net10.0/*.dll | sort | uniq -d | grep .; }
+has_no_assembly_twice() { ! basename -a "$work"/installed/raftlog.*/*/lib/net11.0/*.dll | sort | uniq -d | grep .; }
 check "each assembly is in one package" has_no_assembly_twice
 
 # For .NET 8 the Generic Host needs packages that the packing did not restore, so the usual registries stay.
 mkdir "$work/a-folder-on-net8"
 sed 's/<clear \/>//' "$work/a-folder/nuget.config" >"$work/a-folder-on-net8/nuget.config"
 for package in RaftLog.Client RaftLog.Client.Hosting RaftLog.Client.SchemaRegistry{,.Avro,.Json,.Protobuf}; do
-  program "$package" a-folder-on-net8 "<PackageReference Include=\"$package\" Version=\"$version\" />"
+  program "$package" a-folder-on-net8 "$(reference "$package" "$version")"
 done
-program codecs a-folder-on-net8 "<PackageReference Include=\"RaftLog.Client\" Version=\"$version\" />" "$repository/tests/system/programs/codecs.md"
+program codecs a-folder-on-net8 "$(reference RaftLog.Client "$version")" "$repository/tests/system/programs/codecs.md"
 
-for package in $packages; do program "$package" a-clone "<ProjectReference Include=\"$clone/clients/$package/$package.csproj\" IsAspireProjectResource=\"false\" />"; done
+# An app host for .NET 10 would need Aspire 13's SDK.
+mkdir "$work/a-folder-on-net10" && cp "$work/a-folder-on-net8/nuget.config" "$work/a-folder-on-net10"
+for package in ${packages#RaftLog.Aspire.Hosting}; do program "$package" a-folder-on-net10 "$(reference "$package" "$version")"; done
+
+for package in $packages; do program "$package" a-clone "<ProjectReference Include=\"$clone/clients/$package/$package.csproj\" />"; done
 finish

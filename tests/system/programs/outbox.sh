@@ -10,7 +10,7 @@ broker=$(realpath "${1:?usage: outbox.sh BROKER CLI [TRANSFERS]}") cli=$(realpat
 . "$(dirname "$0")/postgres.sh"
 . "$(dirname "$0")/mariadb.sh"
 cd "$work" || exit
-built() { echo "$repository/tests/$1/$2/bin/Release/net10.0/$2"; }
+built() { echo "$repository/tests/$1/$2/bin/Release/net11.0/$2"; }
 instances=(payments-1 payments-2 ledger-1 ledger-2) accounts=100
 
 sql() { psql -X -A -t -d "${run}_$1" -c "$2"; }
@@ -94,10 +94,13 @@ move() {
 }
 
 require "PostgreSQL starts" start_postgres max_connections=200 idle_in_transaction_session_timeout=20s
-package_tests=("$(built server RaftLog.Client.Tests)" --filter-namespace '*.EntityFrameworkCore*')
-check "the package's tests pass with PostgreSQL" env RAFTLOG_POSTGRES="$postgres" "${package_tests[@]}"
+package_tests=(--filter-namespace '*.EntityFrameworkCore*')
+check "the package's tests pass with PostgreSQL" env RAFTLOG_POSTGRES="$postgres" "$(built server RaftLog.Client.Tests)" "${package_tests[@]}"
+# MariaDB's provider has no release for EF Core 11.
+require "the tests build for EF Core 10" dotnet build "$repository/tests/server/RaftLog.Client.Tests" -c Release -v q -nologo \
+  -p:ProgramFramework=net10.0 -p:RollForward=Major --artifacts-path "$work/net10"
 require "MariaDB starts" start_mariadb
-check "the package's tests pass with MariaDB" env RAFTLOG_MARIADB="$mariadb" "${package_tests[@]}"
+check "the package's tests pass with MariaDB" env RAFTLOG_MARIADB="$mariadb" net10/bin/RaftLog.Client.Tests/release/RaftLog.Client.Tests "${package_tests[@]}"
 stop mariadb
 
 plan_cluster --set topicDefaults.default.replication.factor=3

@@ -6,6 +6,8 @@
 set -u
 broker=${1:?usage: releases.sh BROKER}
 . "$(dirname "$0")/../lib.sh"
+# The samples target their release's .NET.
+export DOTNET_ROLL_FORWARD=Major
 
 # starts_with FILE: starts a broker with that configuration, and stops it when it is ready.
 starts_with() {

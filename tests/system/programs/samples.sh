@@ -7,7 +7,7 @@ set -u
 broker=${1:?usage: samples.sh BROKER}
 . "$(dirname "$0")/../lib.sh"
 samples=$repository/clients/samples
-sample() { echo "$samples/$1/bin/Release/net10.0/$2.dll"; }
+sample() { echo "$samples/$1/bin/Release/net11.0/$2.dll"; }
 
 require "the broker starts" start_broker --set logging.level=warn
 shows "hello" dotnet "$(sample hello Hello)" "$servers" <<'END'

@@ -48,7 +48,7 @@ run_tests() {
 # tests FOLDER CLASS...: runs the test classes and counts each test. The classes skip tests that cannot run on Windows
 # or under Wine.
 tests() {
-  local project=${1#*/} folder=tests/$1/bin/Release/net10.0/win-x64 filter=() class counts
+  local project=${1#*/} folder=tests/$1/bin/Release/net11.0/win-x64 filter=() class counts
   shift
   # Wine 8 breaks dynamically generated methods, such as reflection invoke stubs.
   grep -q ForceInterpretedInvoke "$folder/$project.runtimeconfig.json" ||

@@ -72,7 +72,7 @@ internal sealed class FaultProxy : IAsyncDisposable
         await connection.RelayBytesAsync(ForwardAsync);
     }
 
-    private async ValueTask ForwardAsync(Memory<byte> chunk, Stream to)
+    private async ValueTask ForwardAsync(ReadOnlyMemory<byte> chunk, Stream to)
     {
         if (_isSwallowing)
             Swallowed?.Invoke();

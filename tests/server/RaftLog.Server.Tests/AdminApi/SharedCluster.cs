@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using RaftLog.Configs;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;

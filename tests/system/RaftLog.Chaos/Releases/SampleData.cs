@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using RaftLog.Client;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
