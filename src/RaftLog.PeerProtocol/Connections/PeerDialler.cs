@@ -131,7 +131,8 @@ internal sealed class PeerDialler(TransportContext context, PeerLane lane, Func<
         }
         catch (Exception e) when (e is AuthenticationException or IOException)
         {
-            throw new NoTlsException(e);
+            // .NET 11 wraps the exception of a validation callback, and the wrapper's message has no reason.
+            throw new NoTlsException(e is AuthenticationException ? e.GetBaseException() : e);
         }
     }
 

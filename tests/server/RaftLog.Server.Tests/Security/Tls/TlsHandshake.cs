@@ -86,7 +86,7 @@ internal static class TlsHandshake
         catch (Exception e) when (e is IOException or AuthenticationException)
         {
             socket.Close();
-            return e;
+            return e.InnerException as PeerCertificateException ?? e;
         }
     }
 }
