@@ -72,7 +72,9 @@ internal sealed class FaultProxy : IAsyncDisposable
         await connection.RelayBytesAsync(ForwardAsync);
     }
 
-    private async ValueTask ForwardAsync(ReadOnlyMemory<byte> chunk, Stream to)
+#pragma warning disable CA1517 // It is passed as a delegate.
+    private async ValueTask ForwardAsync(Memory<byte> chunk, Stream to)
+#pragma warning restore CA1517
     {
         if (_isSwallowing)
             Swallowed?.Invoke();

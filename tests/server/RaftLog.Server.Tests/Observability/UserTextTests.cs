@@ -18,7 +18,7 @@ public sealed class UserTextTests
         var escaped = UserText.EscapeDocument("[\n\"ü\u202e\"\n]");
 
         Assert.Equal("[\n\"ü\\u202e\"\n]", escaped);
-        Assert.Equal("ü\u202e", JsonDocument.Parse(escaped).RootElement[0].GetString());
+        Assert.Equal("ü\u202e", JsonElement.Parse(escaped)[0].GetString());
     }
 
     [Theory]
