@@ -65,13 +65,6 @@ public sealed class ReplicationEnvironment
     public required ILoggerFactory Loggers { get; init; }
 
     /// <summary>
-    /// The durable position of each log, as loaded from <see cref="Checkpoint"/> at startup; may be empty. After an
-    /// unclean shutdown it is valid only if <see cref="Checkpoint"/> was set in the previous run.
-    /// </summary>
-    public IReadOnlyDictionary<RaftGroupId, LogCheckpoint> Checkpoints { get; init; } =
-        new Dictionary<RaftGroupId, LogCheckpoint>();
-
-    /// <summary>
     /// The checkpoint file of durable log positions. It is rewritten every
     /// <see cref="ReplicationOptions.CheckpointInterval"/>, and updated before entries that it covers are dropped. If
     /// null, no checkpoint file from an earlier run may exist.
@@ -99,8 +92,7 @@ public sealed class ReplicationEnvironment
                     : null,
                 Reserve = Directory.Reserve,
                 Wal = Wal,
-            },
-            Checkpoints
+            }
         );
 
     internal ReplicationServices CreateServices(IReplicaReopener reopener, ILogger logger)

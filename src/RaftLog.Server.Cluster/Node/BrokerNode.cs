@@ -420,7 +420,6 @@ internal sealed class BrokerNode
             Calendar = Calendar,
             Loggers = loggers,
             Remote = Remote,
-            Checkpoints = _storage.Checkpoints,
             Checkpoint = _storage.Checkpoint,
             Observer = new ReplicationObserver(metrics.Raft, metrics.Compaction, metrics.History, Identity.Node),
             Options = options,

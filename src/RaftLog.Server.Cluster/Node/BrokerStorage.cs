@@ -29,7 +29,6 @@ internal sealed class BrokerStorage : IDisposable
         Generation = DirectoryGeneration.Load(directory);
         Lineage = new LineageFile(directory);
         (Directory, Journal, _checkpoint, Threads) = (directory, journal, checkpoint, threads);
-        Checkpoints = ReadCheckpoints(journal, checkpoint);
         Probe = new DiskProbe(directory.Disk, threads.ProbeFlusher, failure =>
             NodeLog.DiskProbeFailed(logger, failure.Message)
         );
@@ -54,9 +53,6 @@ internal sealed class BrokerStorage : IDisposable
 
     /// <summary>Records each log's durable position while the broker runs.</summary>
     internal RecoveryCheckpoint Checkpoint => _checkpoint;
-
-    /// <summary>Each log's known durable position at startup. After a clean shutdown, this is the log end.</summary>
-    internal IReadOnlyDictionary<RaftGroupId, LogCheckpoint> Checkpoints { get; }
 
     internal static string PathOf(NodeOptions node) => node.IsInMemory ? node.DataDir : Path.GetFullPath(node.DataDir);
 
@@ -233,21 +229,6 @@ internal sealed class BrokerStorage : IDisposable
             if (isDurable)
                 Directory.MarkCleanStop();
         });
-    }
-
-    private static Dictionary<RaftGroupId, LogCheckpoint> ReadCheckpoints(
-        StateJournal journal,
-        RecoveryCheckpoint checkpoint
-    )
-    {
-        var checkpoints = new Dictionary<RaftGroupId, LogCheckpoint>();
-        foreach (var (group, _) in journal.ListReplicas())
-        {
-            if (checkpoint.TryGet(group, out var entry))
-                checkpoints[group] = entry;
-        }
-
-        return checkpoints;
     }
 
     public void Dispose()

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Storage.Disks;
@@ -38,6 +39,7 @@ public sealed class RecoveryCheckpoint
 
     private readonly IoLock _gate = new();
     private readonly IDisk _disk;
+    private readonly ConcurrentDictionary<RaftGroupId, LogCheckpoint> _atStartup = [];
     private Dictionary<RaftGroupId, LogCheckpoint> _onDisk = [];
     private long _writes;
 
@@ -66,6 +68,8 @@ public sealed class RecoveryCheckpoint
         if (AtomicFile.TryRead(disk, Path, int.MaxValue) is { } content)
             checkpoint.Problem = checkpoint.Decode(content);
         checkpoint._isUncertain = checkpoint.Problem is not null;
+        foreach (var (group, entry) in checkpoint._onDisk)
+            checkpoint._atStartup[group] = entry;
         return checkpoint;
     }
 
@@ -75,6 +79,12 @@ public sealed class RecoveryCheckpoint
         using (_gate.EnterScope())
             return _onDisk.TryGetValue(group, out entry);
     }
+
+    /// <summary>
+    /// Returns a replica's entry as it was loaded, unless its log has dropped some of those entries since. Unlike
+    /// <see cref="TryGet"/>, it is not affected by other replicas, and never waits for the disk.
+    /// </summary>
+    public LogCheckpoint? AtStartup(RaftGroupId group) => _atStartup.TryGetValue(group, out var entry) ? entry : null;
 
     /// <summary>
     /// Replaces the file; durable on return. <paramref name="entries"/> is enumerated here, under the lock that
@@ -112,6 +122,8 @@ public sealed class RecoveryCheckpoint
             var isClaimed = _onDisk.TryGetValue(group, out var entry) && entry.SyncedIndex > newSyncedIndex;
             if (isClaimed || _isUncertain)
                 Delete();
+            if (AtStartup(group)?.SyncedIndex > newSyncedIndex)
+                _atStartup.TryRemove(group, out _);
         }
     }
 

@@ -592,7 +592,8 @@ internal sealed class Node
             new StateJournalOptions { GarbageRecordsMax = _swarm.JournalGarbage, ExtensionRecords = 8 }
         );
         _checkpoint = _swarm.Checkpoints ? RecoveryCheckpoint.Load(Disk) : null;
-        var checkpoints = Checkpoints(journal);
+        if (journal.ListReplicas().Any(each => _checkpoint?.AtStartup(each.Key) is not null))
+            _world.Statistics.Sometimes("checkpoint used");
         var wal = SimulatedWal.Open(_world, _swarm, directory, journal, workers, () => _hadInvalidWalEnd = true);
         DistrustAfterPowerCut(directory, journal);
         _checkpoint?.Invalidate();
@@ -619,7 +620,6 @@ internal sealed class Node
                 Remote = _swarm.Tiering?.Open(this, _clock!),
                 Options = BrokerSettings.Replication(_swarm, Disk),
                 Checkpoint = _checkpoint,
-                Checkpoints = checkpoints,
             }
         );
         var age = DistrustACopy(Host, journal);
@@ -677,23 +677,6 @@ internal sealed class Node
         if (IsWitness)
             return Host!.Witnesses.Find(group);
         return Host!.TryGet(group, out partition) ? partition.Replica : null;
-    }
-
-    /// <summary>Reads the recovery checkpoint before this incarnation makes it stale, as the broker does.</summary>
-    private Dictionary<RaftGroupId, LogCheckpoint> Checkpoints(StateJournal journal)
-    {
-        var found = new Dictionary<RaftGroupId, LogCheckpoint>();
-        if (_checkpoint is null)
-            return found;
-        foreach (var (group, _) in journal.ListReplicas())
-        {
-            if (_checkpoint.TryGet(group, out var entry))
-                found[group] = entry;
-        }
-
-        if (found.Count > 0)
-            _world.Statistics.Sometimes("checkpoint used");
-        return found;
     }
 
     /// <summary>

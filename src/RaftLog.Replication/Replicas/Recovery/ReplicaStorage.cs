@@ -9,14 +9,14 @@ namespace RaftLog.Replication.Replicas.Recovery;
 /// <param name="directory">The data directory.</param>
 /// <param name="journal">The state journal.</param>
 /// <param name="logs">The services of all logs.</param>
-/// <param name="checkpoints">The durable position of each log, as loaded at startup.</param>
-internal sealed class ReplicaStorage(
-    DataDirectory directory,
-    StateJournal journal,
-    LogServices logs,
-    IReadOnlyDictionary<RaftGroupId, LogCheckpoint> checkpoints
-)
+internal sealed class ReplicaStorage(DataDirectory directory, StateJournal journal, LogServices logs)
 {
+    /// <summary>A replica without a journal record starts anew, whatever the checkpoint says.</summary>
+    private readonly HashSet<RaftGroupId> _journaledAtStartup =
+    [
+        .. journal.ListReplicas().Select(static each => each.Key),
+    ];
+
     internal DataDirectory Directory => directory;
 
     internal StateJournal Journal => journal;
@@ -47,7 +47,7 @@ internal sealed class ReplicaStorage(
         journal.ListReplicas().Where(static each => !IsEmptied(each.Value)).Select(static each => each.Key);
 
     internal LogCheckpoint? CheckpointAtStartup(RaftGroupId key) =>
-        checkpoints.TryGetValue(key, out var known) ? known : null;
+        _journaledAtStartup.Contains(key) ? logs.Checkpoint?.AtStartup(key) : null;
 
     /// <summary>Opens a log without a replica.</summary>
     internal RecoveredLog OpenLog(

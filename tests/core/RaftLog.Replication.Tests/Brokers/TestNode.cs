@@ -107,10 +107,6 @@ internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
                 Loggers = Loggers,
                 Options = cluster.Options with { DrainRoundsMax = int.MaxValue },
                 Checkpoint = Checkpoint,
-                Checkpoints = _journal
-                    .ListReplicas()
-                    .Where(r => Checkpoint.TryGet(r.Key, out _))
-                    .ToDictionary(r => r.Key, r => Checkpoint.TryGet(r.Key, out var entry) ? entry : default),
                 Observer = Observed,
             }
         );

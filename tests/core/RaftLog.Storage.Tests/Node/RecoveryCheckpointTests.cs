@@ -30,6 +30,19 @@ public sealed class RecoveryCheckpointTests
     }
 
     [Fact]
+    public void A_loaded_entry_holds_until_its_own_log_drops_entries_that_it_covers()
+    {
+        var disk = new MemoryDisk();
+        RecoveryCheckpoint.Load(disk).Write([(Group(0), Entry(10)), (Group(1), Entry(20))], clean: false);
+        var checkpoint = RecoveryCheckpoint.Load(disk);
+
+        checkpoint.Forget(Group(0), new LogIndex(9));
+        checkpoint.Forget(Group(1), new LogIndex(20));
+
+        Assert.Equal((null, Entry(20)), (checkpoint.AtStartup(Group(0)), checkpoint.AtStartup(Group(1))));
+    }
+
+    [Fact]
     public void A_corrupt_checkpoint_loses_only_a_hint()
     {
         var disk = new SimulatedDisk(1);
