@@ -57,7 +57,7 @@ internal sealed class HostedBroker : IAsyncDisposable
     private readonly TestObjectStore? _objectStore;
     private MemoryDisk? _memory;
     private BrokerServer? _server;
-    private List<ReservedPort> _reservedPorts = [];
+    private readonly ReservedPorts _reservedPorts = new();
     private int _boots;
     private bool _isDisposed;
 
@@ -129,7 +129,10 @@ internal sealed class HostedBroker : IAsyncDisposable
         ObjectDisposedException.ThrowIf(_isDisposed, typeof(EmbeddedBroker));
         if (_server is not null)
             throw new InvalidOperationException("The broker is already running.");
-        _reservedPorts.ForEach(static port => port.OnBrokerStarting());
+        _reservedPorts.OnBrokerStarting();
+        foreach (var listener in _options.Listeners)
+            listener.Port = _reservedPorts.Choose(listener.Address, listener.Port);
+        _options.Admin.Port = _reservedPorts.Choose(_options.Admin.Address, _options.Admin.Port);
         (Faults.Requests.IsSilent, Faults.Disk.IsOff) = (false, false);
         _server = await StartServerAsync(cancellationToken).ConfigureAwait(false);
         if (_server.SchemaRegistryUrl is { } url)
@@ -138,7 +141,6 @@ internal sealed class HostedBroker : IAsyncDisposable
         foreach (var (listener, endpoint) in _options.Listeners.Zip(_server.KafkaEndpoints))
             listener.Port = endpoint.Port;
         _options.Admin.Port = _server.AdminEndpoint?.Port ?? _options.Admin.Port;
-        _reservedPorts.ForEach(static port => port.Dispose());
     }
 
     internal async Task StopAsync(TimeSpan? drain = null)
@@ -201,7 +203,7 @@ internal sealed class HostedBroker : IAsyncDisposable
         // Clear the faults, so that a finished test does not wait for a simulated slow disk.
         Faults.Heal();
         await StopAsync().ConfigureAwait(false);
-        _reservedPorts.ForEach(static port => port.Dispose());
+        _reservedPorts.Dispose();
         _memory = null;
     }
 
@@ -254,7 +256,8 @@ internal sealed class HostedBroker : IAsyncDisposable
             _options.Admin.Port,
             _options.SchemaRegistry.Port,
         ];
-        _reservedPorts = [.. ports.OfType<int>().Select(static port => new ReservedPort(port))];
+        foreach (var port in ports.OfType<int>())
+            _reservedPorts.Reserve(port);
     }
 
     private static ListenerOptions ListenerOf(ListenerTlsOptions? tls)
