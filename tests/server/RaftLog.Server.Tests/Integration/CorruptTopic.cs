@@ -114,11 +114,12 @@ internal sealed class CorruptTopic(TransactionCluster kafka, int[] brokers) : IA
 
     /// <summary>The leader's response.</summary>
     internal async Task<FetchResponse.PartitionData> FetchAsync(long offset, int maxWaitMs = 0) =>
-        (
-            await kafka.RoundTripAsync<FetchResponse>(Batches.Fetch("t", 0, offset, maxWaitMs), 11, static response =>
-                response.Only().ErrorCode is not (ErrorCode.NotLeaderOrFollower or ErrorCode.UnknownTopicOrPartition)
-            )
-        ).Only();
+        (await kafka.RoundTripAsync<FetchResponse>(Batches.Fetch("t", 0, offset, maxWaitMs), 11, static response =>
+                // A new leader omits the row until it knows the high watermark.
+                response.Responses
+                    is not []
+                && response.Only().ErrorCode
+                    is not (ErrorCode.NotLeaderOrFollower or ErrorCode.UnknownTopicOrPartition))).Only();
 
     public ValueTask DisposeAsync() => kafka.DisposeAsync();
 
