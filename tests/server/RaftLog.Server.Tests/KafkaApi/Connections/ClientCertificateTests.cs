@@ -118,13 +118,20 @@ public sealed class ClientCertificateTests : IDisposable
                 using var theirs = new TestAuthority($"{i}, DC={new string('x', 5000)}");
                 await AssertRefusedAsync(broker, TlsHandshake.ClientPresenting(theirs.Self), SslProtocols.Tls13);
             }
+
+            // A client sees its rejection before the broker logs it, and a stopping broker suppresses nothing.
+            await BrokerCluster.EventuallyAsync(() => Rejections().Count > 0);
+            Assert.Single(Rejections());
         }
 
-        var lines = _log
-            .Lines.Where(static line => line.Contains("The client certificate was rejected", StringComparison.Ordinal))
-            .ToList();
-        Assert.InRange(lines.Count, 1, 2);
-        Assert.All(lines, static line => Assert.InRange(line.Length, 1, 1000));
+        Assert.All(Rejections(), static line => Assert.InRange(line.Length, 1, 1000));
+
+        List<string> Rejections() =>
+            [
+                .. _log.Lines.Where(static line =>
+                    line.Contains("The client certificate was rejected", StringComparison.Ordinal)
+                ),
+            ];
     }
 
     [Fact]
