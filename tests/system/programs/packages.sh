@@ -72,6 +72,9 @@ archive() {
   start "$folder" ./raftlog-broker "${any_ports[@]}"
   check "archive: start, produce, consume" round_trip "$folder/raftlog"
   stop broker
+  start "$folder" sh -c 'exec "$@" <&- 2>&-' sh ./raftlog-broker "${any_ports[@]}"
+  check "archive: serves without stdin and stderr" reads_back "$folder/raftlog"
+  check "archive: and stops with code 0" stop broker
 }
 
 tool() {

@@ -162,14 +162,14 @@ public sealed class BrokerProcessTests : IDisposable
     }
 
     /// <summary>
-    /// The remaining stream shows that the broker is serving, and the broker is still alive when signalled.
+    /// The remaining stream shows that the broker is serving, and the broker is still alive when signalled. Only the
+    /// native build starts with a closed stdin, which packages.sh checks.
     /// </summary>
     [Theory]
     [InlineData("> /dev/full", "stderr")]
     [InlineData(">&-", "stderr")]
     [InlineData("2> /dev/full", "stdout")]
     [InlineData("2>&-", "stdout")]
-    [InlineData("<&- 2>&-", "stdout")]
     public async Task Unwritable_output_does_not_stop_the_broker(string redirection, string left)
     {
         Assert.SkipWhen(
