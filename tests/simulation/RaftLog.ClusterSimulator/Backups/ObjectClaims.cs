@@ -1,4 +1,5 @@
 using System.Globalization;
+using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Tiering;
 
 namespace RaftLog.ClusterSimulator.Backups;
@@ -63,14 +64,29 @@ internal static class ObjectClaims
 
         bool IsExpiringPage(string key) => cluster.Catalogs.Any(listing => bucket.IsExpiringPage(key, listing));
 
-        // An unreadable footer cannot show where its object ends, so the leader keeps the object's term (ADR 0035).
+        // The leader keeps the term of an object that ends after that term, or has no readable end (ADR 0035).
         bool MayHoldLostRecords(string key) =>
             bucket.Keys.Any(each =>
                 Path.GetDirectoryName(each) == Path.GetDirectoryName(key)
                 && each.EndsWith(".log", StringComparison.Ordinal)
                 && !needed.Contains(each)
-                && !bucket.IsIntact(each)
+                && (!bucket.IsIntact(each) || EndsAfterItsTerm(cluster, each))
                 && RemoteKeys.TermOf(Path.GetFileName(each)) >= RemoteKeys.TermOf(Path.GetFileName(key))
             );
+    }
+
+    /// <summary>True for an object with records that the log lacks, such as those of a copy of the cluster.</summary>
+    private static bool EndsAfterItsTerm(ModelCluster cluster, string key)
+    {
+        var term = RemoteKeys.TermOf(Path.GetFileName(key));
+        var end = ObjectFooter.Find(cluster.Bucket.Store.Objects[key])?.Blocks[^1].End.Offset;
+        return cluster
+            .Groups.Where(group =>
+                key.StartsWith(RemoteKeys.Folder(Bucket.FolderOf(key), group), StringComparison.Ordinal)
+            )
+            .Select(cluster.Find)
+            .OfType<Partition>()
+            .SelectMany(static each => each.Tiering.Catalog.EpochsWith(each.Replica.Store.Epochs).Rows.ToArray())
+            .Any(row => row.Term > term && row.StartOffset < end);
     }
 }
