@@ -384,7 +384,21 @@ internal sealed class PendingRecords(DbContext context)
     private static void SettleCommitted(List<PendingRecord> records) =>
         records.FindAll(static each => each.IsSettled).ForEach(static each => each.Settle());
 
-    private EntityEntry<Row> EntryOf(PendingRecord record) => context.Set<Row>(OutboxTable.Name).Entry(record.Row);
+    /// <summary>Only the entry's state is needed. Detecting the row's changes would cost 7 % of a request.</summary>
+    private EntityEntry<Row> EntryOf(PendingRecord record)
+    {
+        var tracker = context.ChangeTracker;
+        var detects = tracker.AutoDetectChangesEnabled;
+        tracker.AutoDetectChangesEnabled = false;
+        try
+        {
+            return context.Set<Row>(OutboxTable.Name).Entry(record.Row);
+        }
+        finally
+        {
+            tracker.AutoDetectChangesEnabled = detects;
+        }
+    }
 
     private bool IsTracked(PendingRecord record) => EntryOf(record).State == EntityState.Added;
 
