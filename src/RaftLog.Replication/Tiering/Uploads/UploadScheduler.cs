@@ -197,9 +197,13 @@ internal sealed class UploadScheduler(LeaderTerm leader)
             }
 
             failure ??= await TryAsync(async () => isConfirmed = await _cycle.CheckAsync(request.Skips));
-            if (failure is not null || (isConfirmed && (_cycle.BackupEnd is not null || !leader.Settings.Uploads)))
-                return failure;
+            if (isConfirmed && (_cycle.BackupEnd is not null || !leader.Settings.Uploads))
+                return null;
+
+            // Only a later cycle clears a failure, and an idle partition would run none.
             _isBackupUnfinished = true;
+            if (failure is not null)
+                return failure;
         }
 
         return ObjectUploader.UploadsVanish;
