@@ -33,6 +33,9 @@ internal sealed class ReplicaRecovery(
 
     private readonly List<LogCorruption> _skippedRanges = [];
     private readonly RaftConfiguration _initial = RaftConfiguration.Create(voters);
+
+    /// <summary>Read once, because a step that forgets the checkpoint still needs it to find the lost tail.</summary>
+    private readonly LogCheckpoint? _checkpoint = storage.CheckpointAtStartup(key);
     private JournaledReplica _replica;
     private ReplicaFlags _persistedFlags;
 
@@ -316,7 +319,7 @@ internal sealed class ReplicaRecovery(
     {
         if (hints.Failed is not null)
             return hints.Failed.Synced;
-        return (_replica.Flags & ReplicaFlags.Refilling) == 0 ? storage.CheckpointAtStartup(key) : null;
+        return (_replica.Flags & ReplicaFlags.Refilling) == 0 ? _checkpoint : null;
     }
 
     /// <summary>
