@@ -239,10 +239,17 @@ public class TopicCopyTests(LiveCluster live)
         var scene = new CliScenario(own);
         await scene.DoAsync("topic create orders payments");
         await scene.DoAsync($"topic config set {topic} raftlog.durability=quorum-memory");
-        await scene.DoAsync("produce orders", "a\nb\nc\n");
-        await scene.DoAsync("topic copy orders payments");
-        await own.Cluster[1].CrashAsync();
-        await own.Cluster[1].StartAgainAsync(Ct);
+
+        // The background fsync can come before the crash.
+        var written = 0;
+        do
+        {
+            await scene.DoAsync("produce orders", "a\nb\nc\n");
+            await scene.DoAsync("topic copy orders payments");
+            await own.Cluster[1].CrashAsync();
+            await own.Cluster[1].StartAgainAsync(Ct);
+            written += 3;
+        } while ((await scene.DoAsync($"consume {topic} --until end")).Out.Count('\n') == written && written < 60);
 
         await scene.DoAsync($"produce {topic}", topic == "orders" ? "d\ne\nf\ng\n" : "d\n");
 
