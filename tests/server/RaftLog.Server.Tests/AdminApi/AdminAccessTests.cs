@@ -179,9 +179,8 @@ public sealed class AdminAccessTests : IDisposable
         await Assert.ThrowsAsync<HttpRequestException>(() =>
             GetAsync(broker, "/healthz", certificate: theirs.Issue("prometheus"))
         );
-        Assert.True(
-            _log.HasMessage("to the admin endpoint. The client certificate was rejected: CN=prometheus is not trusted"),
-            string.Join('\n', _log.Lines)
+        await BrokerCluster.EventuallyAsync(() =>
+            _log.HasMessage("to the admin endpoint. The client certificate was rejected: CN=prometheus is not trusted")
         );
     }
 

@@ -75,8 +75,8 @@ public sealed class ClientCertificateTests : IDisposable
             await AssertRefusedAsync(broker, TlsHandshake.ClientPresenting(_authority.Issue("b")), SslProtocols.None);
         }
 
-        AssertLogged($"{principal} at ");
-        AssertLogged(
+        await AssertLoggedAsync($"{principal} at ");
+        await AssertLoggedAsync(
             "The client certificate lacks the field that names its principal; listeners.0.tls.principalFrom chooses that field."
         );
     }
@@ -95,16 +95,16 @@ public sealed class ClientCertificateTests : IDisposable
             await AssertRefusedAsync(broker, TlsHandshake.ClientPresenting(_authority.Issue("audit")), version);
         }
 
-        AssertLogged(
+        await AssertLoggedAsync(
             "on listener external: its TLS handshake failed. The client sent no certificate, and listeners.0.tls.clientAuth is require."
         );
-        AssertLogged(
+        await AssertLoggedAsync(
             "on listener external: its TLS handshake failed. The client certificate was rejected: CN=billing is not trusted: it chains to CN=theirs, which is not a trusted CA in "
         );
-        AssertLogged(
+        await AssertLoggedAsync(
             "on listener external: its TLS handshake failed. No rule in listeners.0.tls.principalRules matches CN=audit."
         );
-        AssertLogged("(its certificate is missing or not accepted): SaslAuthenticationFailed");
+        await AssertLoggedAsync("(its certificate is missing or not accepted): SaslAuthenticationFailed");
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class ClientCertificateTests : IDisposable
                 await AssertRefusedAsync(broker, TlsHandshake.ClientPresenting(theirs.Self), SslProtocols.Tls13);
             }
 
-            // A client sees its rejection before the broker logs it, and a stopping broker suppresses nothing.
+            // A stopping broker suppresses nothing.
             await BrokerCluster.EventuallyAsync(() => Rejections().Count > 0);
             Assert.Single(Rejections());
         }
@@ -250,7 +250,8 @@ public sealed class ClientCertificateTests : IDisposable
         Assert.NotNull(rejection);
     }
 
-    private void AssertLogged(string text) => Assert.True(_log.HasMessage(text), string.Join('\n', _log.Lines));
+    /// <summary>A client can see its rejection before the broker logs it.</summary>
+    private Task AssertLoggedAsync(string text) => BrokerCluster.EventuallyAsync(() => _log.HasMessage(text));
 
     private ListenerOptions Listener(TlsClientAuth clientAuth, string? rules = null)
     {

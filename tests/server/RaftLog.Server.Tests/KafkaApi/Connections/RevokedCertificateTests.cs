@@ -126,11 +126,10 @@ public sealed class RevokedCertificateTests : IDisposable
         await client.AssertClosedAsync();
         // Kestrel closes an idle connection after two minutes, so wait less than that.
         await scraper.AssertClosedAsync().WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
-        Assert.True(
+        await BrokerCluster.EventuallyAsync(() =>
             _log.HasMessage(
                 $"its certificate is revoked or no longer trusted. CN=billing is not trusted: the certificate of CN=billing is revoked in {_revokedFile}"
-            ),
-            string.Join('\n', _log.Lines)
+            )
         );
     }
 
