@@ -89,12 +89,21 @@ public class ClusterRestoreTests
     [Fact]
     public async Task A_lost_newest_manifest_is_noticed_although_an_older_one_is_intact()
     {
-        var (store, _) = await LoseAsync();
-        var folder = Path.GetDirectoryName(KeysWith(store, "order 0").Single())!;
-        var manifests = store.Store.Objects.Keys.Where(key =>
-            Path.GetDirectoryName(key) == folder && Path.GetExtension(key) == ".manifest"
-        );
-        store.Store.Objects.TryRemove(manifests.Max(StringComparer.Ordinal)!, out _);
+        // A backup can write two manifests of the same records, so lose all that list the last record.
+        List<string> older = [];
+        var (store, _) = await LoseAsync(async scene =>
+        {
+            older = [.. scene.Live.Store!.Store.Objects.Keys];
+            await scene.DoAsync("produce orders -p 0", "the last order\n");
+            await BackupTests.BackUpAsync(scene);
+        });
+        var folder = Path.GetDirectoryName(KeysWith(store, "the last order").First())!;
+        foreach (var key in store.Store.Objects.Keys.Except(older))
+        {
+            if (Path.GetDirectoryName(key) == folder && Path.GetExtension(key) == ".manifest")
+                store.Store.Objects.TryRemove(key, out _);
+        }
+
         await using var live = await LiveCluster.StartAsync(1, store: store);
 
         (await live.PlainAdministrator().RunAsync("cluster restore")).Fails(ExitCode.Conflict, "manifest");
