@@ -384,7 +384,7 @@ internal sealed class PendingRecords(DbContext context)
     private static void SettleCommitted(List<PendingRecord> records) =>
         records.FindAll(static each => each.IsSettled).ForEach(static each => each.Settle());
 
-    /// <summary>Only the entry's state is needed. Detecting the row's changes would cost 7 % of a request.</summary>
+    /// <summary>Only the entry's state is needed. Change detection would compare the row's bytes.</summary>
     private EntityEntry<Row> EntryOf(PendingRecord record)
     {
         var tracker = context.ChangeTracker;
