@@ -1,5 +1,7 @@
 using System.Data.Common;
+using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 
 namespace RaftLog.Client.EntityFrameworkCore;
@@ -14,6 +16,9 @@ internal static class Providers
 
     /// <summary>Only the driver's own exception type has this code as a number.</summary>
     private const string SqliteDiskFull = "SQLite Error 13:";
+
+    /// <summary>A provider parses its assembly's name for each call, and every command needs the name.</summary>
+    private static readonly ConditionalWeakTable<IDatabaseProvider, string> Names = [];
 
     internal static bool IsMySql(this DbContext context) => context.HasProvider("MySql");
 
@@ -60,7 +65,9 @@ internal static class Providers
             is [false];
 
     private static bool HasProvider(this DbContext context, string name) =>
-        context.Database.ProviderName?.Contains(name, StringComparison.OrdinalIgnoreCase) == true;
+        Names
+            .GetValue(context.GetService<IDatabaseProvider>(), static provider => provider.Name)
+            .Contains(name, StringComparison.OrdinalIgnoreCase);
 
     private static string? SqlServerNumberOf(DbException error) => error.Data["HelpLink.EvtID"] as string;
 
