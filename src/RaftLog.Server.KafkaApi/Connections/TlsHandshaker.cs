@@ -24,7 +24,7 @@ internal sealed class TlsHandshaker(IClientTls tls, ConnectionServices services)
     {
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested
             ?? default;
-        ProtocolViolation? rejected = null;
+        var isRejected = false;
         using var deadline = new CancellationTokenSource(services.Options.HandshakeTimeout, services.Time);
         using var any = CancellationTokenSource.CreateLinkedTokenSource(
             deadline.Token,
@@ -39,38 +39,42 @@ internal sealed class TlsHandshaker(IClientTls tls, ConnectionServices services)
                 return (null, ConnectionCloseReason.Protocol);
             }
 
-            var options = tls.CreateServerOptions(
-                why => rejected = why,
-                connection.Features.Set<IValidatedPeerCertificate>
-            );
+            var options = tls.CreateServerOptions(OnRejected, connection.Features.Set<IValidatedPeerCertificate>);
             return (await TlsTransport.AcceptAsync(connection, options, any.Token), ConnectionCloseReason.ByClient);
+        }
+        catch (Exception e) when (isRejected && (e is AuthenticationException || IsClosed(e)))
+        {
+            return (null, ConnectionCloseReason.LoginFailed);
         }
         catch (AuthenticationException e)
         {
-            ConnectionLog.HandshakeFailed(
-                services.Logger,
-                client,
-                client.Listener,
-                rejected ?? new(e.GetBaseException().Message)
-            );
-            if (rejected is null)
-                return (null, ConnectionCloseReason.Protocol);
-            services.Audit?.CertificateRejected(client);
-            return (null, ConnectionCloseReason.LoginFailed);
+            ConnectionLog.HandshakeFailed(services.Logger, client, client.Listener, new(e.GetBaseException().Message));
+            return (null, ConnectionCloseReason.Protocol);
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
             ConnectionLog.ConnectionTimedOut(services.Logger, client, "TLS handshake timeout");
             return (null, ConnectionCloseReason.Idle);
         }
-        catch (Exception e) when (e is IOException or OperationCanceledException or ConnectionAbortedException)
+        catch (Exception e) when (IsClosed(e))
         {
             return (
                 null,
                 stopping.IsCancellationRequested ? ConnectionCloseReason.Drained : ConnectionCloseReason.ByClient
             );
         }
+
+        // The handshake's exception does not show a rejection if the connection closes while the alert is sent.
+        void OnRejected(ProtocolViolation reason)
+        {
+            isRejected = true;
+            ConnectionLog.HandshakeFailed(services.Logger, client, client.Listener, reason);
+            services.Audit?.CertificateRejected(client);
+        }
     }
+
+    private static bool IsClosed(Exception e) =>
+        e is IOException or OperationCanceledException or ConnectionAbortedException;
 
     /// <summary>Returns null if the client's first bytes are TLS, otherwise the reason for rejecting them.</summary>
     private static async Task<ProtocolViolation?> DetectForeignProtocolAsync(

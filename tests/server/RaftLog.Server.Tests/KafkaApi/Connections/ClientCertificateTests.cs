@@ -73,12 +73,12 @@ public sealed class ClientCertificateTests : IDisposable
             );
             await AskAsync(client);
             await AssertRefusedAsync(broker, TlsHandshake.ClientPresenting(_authority.Issue("b")), SslProtocols.None);
+            AssertLogged(
+                "The client certificate lacks the field that names its principal; listeners.0.tls.principalFrom chooses that field."
+            );
         }
 
-        await AssertLoggedAsync($"{principal} at ");
-        await AssertLoggedAsync(
-            "The client certificate lacks the field that names its principal; listeners.0.tls.principalFrom chooses that field."
-        );
+        AssertLogged($"{principal} at ");
     }
 
     [Theory]
@@ -88,23 +88,22 @@ public sealed class ClientCertificateTests : IDisposable
     {
         TlsHandshake.SkipUnlessServed(version);
         using var theirs = new TestAuthority("theirs");
-        await using (var broker = await StartAsync(Listener(TlsClientAuth.Require, "RULE:CN=b.*/b/")))
-        {
-            await AssertRefusedAsync(broker, Nobody(), version);
-            await AssertRefusedAsync(broker, TlsHandshake.ClientPresenting(theirs.Issue("billing")), version);
-            await AssertRefusedAsync(broker, TlsHandshake.ClientPresenting(_authority.Issue("audit")), version);
-        }
+        await using var broker = await StartAsync(Listener(TlsClientAuth.Require, "RULE:CN=b.*/b/"));
 
-        await AssertLoggedAsync(
+        // The broker logs before it sends the alert, because a closed connection can end the handshake after that.
+        await AssertRefusedAsync(broker, Nobody(), version);
+        AssertLogged(
             "on listener external: its TLS handshake failed. The client sent no certificate, and listeners.0.tls.clientAuth is require."
         );
-        await AssertLoggedAsync(
+        AssertLogged("(its certificate is missing or not accepted): SaslAuthenticationFailed");
+        await AssertRefusedAsync(broker, TlsHandshake.ClientPresenting(theirs.Issue("billing")), version);
+        AssertLogged(
             "on listener external: its TLS handshake failed. The client certificate was rejected: CN=billing is not trusted: it chains to CN=theirs, which is not a trusted CA in "
         );
-        await AssertLoggedAsync(
+        await AssertRefusedAsync(broker, TlsHandshake.ClientPresenting(_authority.Issue("audit")), version);
+        AssertLogged(
             "on listener external: its TLS handshake failed. No rule in listeners.0.tls.principalRules matches CN=audit."
         );
-        await AssertLoggedAsync("(its certificate is missing or not accepted): SaslAuthenticationFailed");
     }
 
     [Fact]
@@ -120,7 +119,6 @@ public sealed class ClientCertificateTests : IDisposable
             }
 
             // A stopping broker suppresses nothing.
-            await BrokerCluster.EventuallyAsync(() => Rejections().Count > 0);
             Assert.Single(Rejections());
         }
 
@@ -250,8 +248,7 @@ public sealed class ClientCertificateTests : IDisposable
         Assert.NotNull(rejection);
     }
 
-    /// <summary>A client can see its rejection before the broker logs it.</summary>
-    private Task AssertLoggedAsync(string text) => BrokerCluster.EventuallyAsync(() => _log.HasMessage(text));
+    private void AssertLogged(string text) => Assert.True(_log.HasMessage(text), string.Join('\n', _log.Lines));
 
     private ListenerOptions Listener(TlsClientAuth clientAuth, string? rules = null)
     {
