@@ -402,7 +402,13 @@ internal sealed partial class BrokerConnection : IDisposable
             hint = " If the listener uses TLS, set Tls in the client's options.";
         else if (!_hasServedRequest && isDisconnect && _services.Options.Sasl is null)
             hint = " If the listener requires SASL authentication, set Sasl in the client's options.";
-        var detail = $"The connection was lost: {cause.Message}{hint}";
+
+        // Only the innermost exception names a TLS alert.
+        var reason =
+            isDisconnect || cause.InnerException is null
+                ? cause.Message
+                : $"{cause.GetBaseException().Message.TrimEnd('.')}.";
+        var detail = $"The connection was lost: {reason}{hint}";
         return new Problem(
             ErrorCode.NetworkException,
             _address.ToString(),

@@ -39,6 +39,7 @@ public sealed class TlsTests : IDisposable
         await using var foreign = Connect(broker, tls with { CertificateFile = otherCa.Issue("billing") });
         var rejection = await Assert.ThrowsAsync<RaftLogException>(() => foreign.ConnectAsync(Ct));
         Assert.Contains("rejected the client certificate", rejection.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("inner exception", rejection.Message, StringComparison.Ordinal);
     }
 
     private static RaftLogClient Connect(EmbeddedBroker broker, TlsOptions tls) =>
