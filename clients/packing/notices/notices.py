@@ -19,6 +19,7 @@ CONSOLE = HERE / "../../../src/RaftLog.Server.AdminApi/Console/dist/licenses.txt
 # HdrHistogram is in the public domain (CC0), and offered under BSD-2-Clause as well, which is taken here. K4os.Hash.xxHash has a
 # repository and a licence file of its own, apart from those of the two LZ4 packages.
 LINKED = {
+    "Apache.Arrow": ("Apache-2.0", "Copyright 2016-2025 The Apache Software Foundation"),
     "HdrHistogram": ("BSD-2-Clause", "Copyright (c) Gil Tene, Michael Barker, Matt Warren, Lee Campbell"),
     "K4os.Compression.LZ4": ("MIT", "Copyright (c) 2017 Milosz Krajewski"),
     "K4os.Compression.LZ4.Streams": ("MIT", "Copyright (c) 2017 Milosz Krajewski"),
