@@ -28,14 +28,19 @@ internal sealed class MemberResolver
     }
 
     /// <summary>Returns null for a type that was generated at run time.</summary>
-    internal Type? FindType(string name) =>
-        Type.GetType(
+    internal Type? FindType(string name)
+    {
+        // A dump omits the assemblies, and several can have an internal type of one name. A type argument is therefore
+        // sought first beside the type that precedes it.
+        Type? previous = null;
+        return Type.GetType(
             name,
             assemblyResolver: wanted => _assemblies.Find(each => each.GetName().Name == wanted.Name),
             typeResolver: (assembly, type, _) =>
-                assembly?.GetType(type)
-                ?? _assemblies.Select(each => each.GetType(type)).OfType<Type>().FirstOrDefault()
+                previous = (assembly ?? previous?.Assembly)?.GetType(type)
+                    ?? _assemblies.Select(each => each.GetType(type)).OfType<Type>().FirstOrDefault()
         );
+    }
 
     /// <summary>
     /// Returns null for overloads with IL of equal length, and for a generic method, whose type arguments a dump omits.
