@@ -3,7 +3,6 @@ using System.Data.Common;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
-using System.Transactions;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 
@@ -30,7 +29,7 @@ internal sealed partial class DeadlockGuard : DbCommandInterceptor, ISaveChanges
         if (_lockingReads.Remove(transaction) && HasJustRolledBack(context.Database.GetDbConnection(), own))
             NoteRollback(context, cause: null);
         ThrowIfRolledBack(context);
-        if (own?.IsolationLevel == System.Data.IsolationLevel.Serializable || LockingRead().IsMatch(result.CommandText))
+        if (own?.IsolationLevel == IsolationLevel.Serializable || LockingRead().IsMatch(result.CommandText))
             _lockingReads.TryAdd(transaction, null);
         return result;
     }
@@ -83,7 +82,7 @@ internal sealed partial class DeadlockGuard : DbCommandInterceptor, ISaveChanges
     private static object? TransactionOf(DbContext context) =>
         !context.IsMySql() ? null
         : context.Database.CurrentTransaction is { } own ? own
-        : context.Database.GetEnlistedTransaction() ?? Transaction.Current;
+        : context.AmbientTransaction();
 
     private static bool HasJustRolledBack(DbConnection connection, DbTransaction? transaction)
     {

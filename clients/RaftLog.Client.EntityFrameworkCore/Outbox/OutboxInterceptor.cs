@@ -43,13 +43,14 @@ internal sealed class OutboxInterceptor(OutboxWriter writer, OutboxOptions optio
 
     public int SavedChanges(SaveChangesCompletedEventData eventData, int result)
     {
-        if ((eventData.Context?.Database, PendingOf(eventData)) is not ({ } database, { } pending))
+        if (eventData.Context is not { } context)
             return result;
+        var pending = PendingOf(context);
         pending.EndSave();
-        if (database.CurrentTransaction is not null || !pending.AwaitsCommit)
+        if (context.Database.CurrentTransaction is not null || !pending.AwaitsCommit)
             return result;
         pending.AwaitsCommit = false;
-        if ((database.GetEnlistedTransaction() ?? Transaction.Current) is { } ambient)
+        if (context.AmbientTransaction() is { } ambient)
             ambient.TransactionCompleted += (_, _) => Commits.Set();
         else
             Commits.Set();

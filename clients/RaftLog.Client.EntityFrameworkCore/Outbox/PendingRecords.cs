@@ -1,5 +1,4 @@
 using System.Transactions;
-using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.ChangeTracking.Internal;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 
@@ -13,8 +12,6 @@ namespace RaftLog.Client.EntityFrameworkCore.Outbox;
 internal sealed class PendingRecords(DbContext context)
 {
     private const string AddedSince = "it was not saved, and another record was added since";
-    private const string PartialSave =
-        "A save with outbox records has failed, and no savepoint has undone it, so the transaction may hold a part of it. Repeat all the work in a new transaction.";
 
     /// <summary>An override may collect domain events and stamp times before any interceptor sees the save.</summary>
     private readonly bool _overridesSave = SaveOverrides.Of(context).HasAny;
@@ -24,6 +21,7 @@ internal sealed class PendingRecords(DbContext context)
     /// <summary>The saved records of the open transaction, whose rows are no longer tracked.</summary>
     private readonly List<PendingRecord> _saved = [];
     private readonly DroppedRecords _dropped = new();
+    private readonly AtomicSaves _atomicSaves = new(context);
 
     /// <summary>The records for whose lack the last save was rejected.</summary>
     private List<PendingRecord> _missed = [];
@@ -33,19 +31,12 @@ internal sealed class PendingRecords(DbContext context)
     /// <summary>The last save with entities in a transaction of this context, until that commits.</summary>
     private OpenSave? _openSave;
 
-    /// <summary>True while the savepoint of a save is neither released nor rolled back.</summary>
-    private bool _hasOpenSavepoint;
-
     /// <summary>True from the end of a save's hook until the end of that save.</summary>
     private bool _hasCollected;
 
     /// <summary>The last transaction whose end this context can observe.</summary>
     private object? _ownTransaction;
-
-    /// <summary>True while a save uses a transaction that the application has switched off.</summary>
-    private bool _hasForcedTransaction;
     private object? _transactionWithSavepoint;
-    private (Guid Transaction, string Reason)? _doomed;
 
     /// <summary>The last transaction whose commit has begun.</summary>
     private Guid? _committing;
@@ -82,9 +73,8 @@ internal sealed class PendingRecords(DbContext context)
 
     /// <summary>The id of the explicit transaction, or the ambient one's information; null for none.</summary>
     private object? CurrentTransaction =>
-        (object?)context.Database.CurrentTransaction?.TransactionId ?? AmbientTransaction?.TransactionInformation;
-
-    private Transaction? AmbientTransaction => context.Database.GetEnlistedTransaction() ?? Transaction.Current;
+        (object?)context.Database.CurrentTransaction?.TransactionId
+        ?? context.AmbientTransaction()?.TransactionInformation;
 
     /// <exception cref="InvalidOperationException">A repeated save would store the record twice.</exception>
     internal void Add(Row row)
@@ -127,7 +117,7 @@ internal sealed class PendingRecords(DbContext context)
             record.Join(_attempt!.Changes!); // A save with records has changes.
         }
 
-        (_hasCollected, _hasOpenSavepoint) = (false, false);
+        (_hasCollected, _atomicSaves.HasOpenSavepoint) = (false, false);
         Watcher.BeginSave(context.ChangeTracker);
 
         // Unlike the interceptor's method, the event includes concurrency conflicts. A pool removes the handlers.
@@ -159,18 +149,15 @@ internal sealed class PendingRecords(DbContext context)
         if (TakeUndoneSave() is { } undone && !check.IsRepeat)
             CheckEventsAfter(undone);
         _hasCollected = true;
-        if (_records.Count > 0 && context.Database.AutoTransactionBehavior == AutoTransactionBehavior.Never)
-            (context.Database.AutoTransactionBehavior, _hasForcedTransaction) = (
-                AutoTransactionBehavior.WhenNeeded,
-                true
-            );
+        if (_records.Count > 0)
+            _atomicSaves.ForceTransaction();
     }
 
     /// <exception cref="InvalidOperationException">The save repeats a record without its entities.</exception>
     internal void EndSave()
     {
-        (_hasCollected, _hasOpenSavepoint) = (false, false);
-        RestoreBehavior();
+        (_hasCollected, _atomicSaves.HasOpenSavepoint) = (false, false);
+        _atomicSaves.RestoreTransactionBehavior();
         var transaction = CurrentTransaction;
         var isOwn = Equals(transaction, _ownTransaction);
         foreach (var record in _records)
@@ -183,7 +170,7 @@ internal sealed class PendingRecords(DbContext context)
         }
 
         if (transaction is TransactionInformation && _records.ToList() is [_, ..] stored)
-            AmbientTransaction?.TransactionCompleted += (_, _) => SettleCommitted(stored);
+            context.AmbientTransaction()?.TransactionCompleted += (_, _) => SettleCommitted(stored);
         var problem = transaction is null ? null : Work.AddSave(transaction, _writes, _records);
         if (transaction is not null && isOwn && _writes.Count > 0)
             _openSave = new(transaction, Generation.Current, transaction.Equals(_transactionWithSavepoint));
@@ -195,14 +182,14 @@ internal sealed class PendingRecords(DbContext context)
             _attempt?.Changes?.CopyValues();
         if (problem is null)
             return;
-        PreventCommit(problem);
+        _atomicSaves.PreventCommit(problem);
         throw new InvalidOperationException(problem);
     }
 
     internal void FailBeforeWrite()
     {
         _hasCollected = false;
-        RestoreBehavior();
+        _atomicSaves.RestoreTransactionBehavior();
         CollectAdded();
         if (_records.Count == 0 || _attempt?.Changes is not { } changes)
             return;
@@ -213,14 +200,8 @@ internal sealed class PendingRecords(DbContext context)
     internal void FailSave()
     {
         FailBeforeWrite();
-        if (_records.Count == 0)
-            return;
-
-        // EF Core undoes only a save that has a savepoint and is not cancelled. No ambient transaction has savepoints.
-        var usesSavepoint =
-            context.Database is { CurrentTransaction.SupportsSavepoints: true, AutoSavepointsEnabled: true };
-        if (!usesSavepoint || _hasOpenSavepoint)
-            PreventCommit(PartialSave);
+        if (_records.Count > 0)
+            _atomicSaves.OnSaveFailed();
     }
 
     /// <param name="id">The id of an explicit transaction, or an ambient one's information.</param>
@@ -249,8 +230,7 @@ internal sealed class PendingRecords(DbContext context)
     {
         if (IsWriting)
             return;
-        if (_doomed is var (doomed, reason) && doomed == id)
-            throw new InvalidOperationException(reason);
+        _atomicSaves.CheckCommit(id);
         Prune();
         if (_records.Exists(each => !each.IsStored && BelongsTo(each, id)))
             throw new InvalidOperationException(
@@ -287,7 +267,7 @@ internal sealed class PendingRecords(DbContext context)
 
     internal void CreatedSavepoint(Guid transaction)
     {
-        _hasOpenSavepoint = IsWriting;
+        _atomicSaves.HasOpenSavepoint = IsWriting;
         if (IsWriting)
             return;
         Prune();
@@ -299,7 +279,7 @@ internal sealed class PendingRecords(DbContext context)
     /// <returns>The saved rows to pass to <see cref="RolledBack"/> if the rollback has removed them.</returns>
     internal List<Row> RolledBackToSavepoint()
     {
-        _hasOpenSavepoint = false;
+        _atomicSaves.HasOpenSavepoint = false;
         if (IsWriting)
             return [];
         if (_openSave is { FollowsSavepoint: true })
@@ -340,7 +320,7 @@ internal sealed class PendingRecords(DbContext context)
                 && open.Equals(work.Transaction)
             )
                 _dropped.Add(record.Row, open, isDiscarded: true);
-            EntryOf(record).State = EntityState.Detached;
+            context.EntryOf(record.Row).State = EntityState.Detached;
             record.Loss = RecordLoss.Discarded;
         }
 
@@ -384,23 +364,7 @@ internal sealed class PendingRecords(DbContext context)
     private static void SettleCommitted(List<PendingRecord> records) =>
         records.FindAll(static each => each.IsSettled).ForEach(static each => each.Settle());
 
-    /// <summary>Only the entry's state is needed. Change detection would compare the row's bytes.</summary>
-    private EntityEntry<Row> EntryOf(PendingRecord record)
-    {
-        var tracker = context.ChangeTracker;
-        var detects = tracker.AutoDetectChangesEnabled;
-        tracker.AutoDetectChangesEnabled = false;
-        try
-        {
-            return context.Set<Row>(OutboxTable.Name).Entry(record.Row);
-        }
-        finally
-        {
-            tracker.AutoDetectChangesEnabled = detects;
-        }
-    }
-
-    private bool IsTracked(PendingRecord record) => EntryOf(record).State == EntityState.Added;
+    private bool IsTracked(PendingRecord record) => context.EntryOf(record.Row).State == EntityState.Added;
 
     private bool HasRolledBack(object? transaction) =>
         transaction is TransactionInformation ambient
@@ -498,20 +462,6 @@ internal sealed class PendingRecords(DbContext context)
         }
     }
 
-    private void PreventCommit(string reason)
-    {
-        if (context.Database.CurrentTransaction is { } transaction)
-            _doomed = (transaction.TransactionId, reason);
-        else
-            AmbientTransaction?.Rollback(new InvalidOperationException(reason));
-    }
-
-    private void RestoreBehavior()
-    {
-        if (_hasForcedTransaction)
-            (context.Database.AutoTransactionBehavior, _hasForcedTransaction) = (AutoTransactionBehavior.Never, false);
-    }
-
     private void OnSaveFailed(object? sender, SaveChangesFailedEventArgs e) => FailSave();
 
     /// <summary>
@@ -524,8 +474,8 @@ internal sealed class PendingRecords(DbContext context)
         {
             if (IsTracked(record))
                 return false;
-            var isAccepted = EntryOf(record).State == EntityState.Unchanged;
-            EntryOf(record).State = EntityState.Detached;
+            var isAccepted = context.EntryOf(record.Row).State == EntityState.Unchanged;
+            context.EntryOf(record.Row).State = EntityState.Detached;
 
             // An application can detach a row by accident, because a failed save lists it among its entries.
             record.IsEvent |= !record.IsStored && record.Saves.Exists(static each => !each.IsCleared());

@@ -12,6 +12,6 @@ internal sealed class TrackerGeneration(DbContext context)
 
     /// <summary>The same object until the next <c>Clear()</c>.</summary>
 #pragma warning disable EF1001 // Only the entry's identity is used.
-    internal object Current => context.Set<Row>(OutboxTable.Name).Entry(_marker).GetInfrastructure();
+    internal object Current => context.EntryOf(_marker).GetInfrastructure();
 #pragma warning restore EF1001
 }
