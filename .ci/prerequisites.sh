@@ -55,7 +55,7 @@ install_tool() {
     legacy-clients) apt_install python3-xxhash && npm_install --prefix tests/system/interop/kafka-node ;;
     kerberos) apt_install krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit python3-gssapi faketime ;;
     botocore) apt_install python3-botocore ;;
-    pwsh) timeout 5m dotnet tool install PowerShell --version 7.6.11 --allow-roll-forward --tool-path "$cache/pwsh" >/dev/null && PATH=$PATH:$cache/pwsh ;;
+    pwsh) conda_install powershell powershell && PATH=$PATH:$cache/powershell/bin ;;
     *) abort "install_tool" "there is no tool '$1'" ;;
   esac
 }
