@@ -42,6 +42,12 @@ internal sealed class CsvInput(string name, string? keyColumn)
             HasHeaders = false,
             Delimiter = separator ?? named ?? await DetectSeparatorAsync(bytes, ct),
             MaxBufferSize = InputLines.RecordBytesMax,
+
+            // CSV has no comments, but the parser needs a character for them, and would skip rows that start with #.
+            Comment = '\0',
+            CommentHandler = new Action<string>(_ =>
+                throw RowError("It starts with a NUL character.", "Save the file as CSV UTF-8.")
+            ),
         };
         using var text = new StreamReader(bytes.AsStream(), StrictUtf8, detectEncodingFromByteOrderMarks: false);
         await using var csv = await ParseAsync(() => CsvDataReader.CreateAsync(text, options), ct);

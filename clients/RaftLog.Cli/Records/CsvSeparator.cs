@@ -11,7 +11,10 @@ internal static partial class CsvSeparator
     private const string Candidates = ",;\t|";
     private const int HeaderBytesMax = 64 << 10;
 
-    /// <summary>Skips empty lines, and Excel's line <c>sep=;</c>. Returns the separator that it names.</summary>
+    /// <summary>
+    /// Skips empty lines, PowerShell's line <c>#TYPE</c>, and Excel's line <c>sep=;</c>. Returns the separator that the
+    /// last names.
+    /// </summary>
     internal static async Task<char?> SkipPreambleAsync(PipeReader bytes, CancellationToken ct)
     {
         for (char? named = null; ; )
@@ -24,7 +27,7 @@ internal static partial class CsvSeparator
                 _ => (0, named),
             };
             bytes.AdvanceTo(head.GetPosition(skipped));
-            if (skipped == 0)
+            if (skipped == 0 && !await SkipTypeLineAsync(bytes, ct))
                 return named;
             named = separator;
         }
@@ -32,6 +35,23 @@ internal static partial class CsvSeparator
 
     /// <summary>Returns the most frequent separators of the header row, without consuming it.</summary>
     internal static async Task<char[]> FindAsync(PipeReader bytes, CancellationToken ct)
+    {
+        // A spreadsheet writes no space after a separator, so "Price, EUR" is one heading if the row has others.
+        var header = (await PeekRowAsync(bytes, ct)).Replace(", ", "", StringComparison.Ordinal);
+        return MostFrequent(header) is [_, ..] found ? found : [','];
+    }
+
+    private static async Task<bool> SkipTypeLineAsync(PipeReader bytes, CancellationToken ct)
+    {
+        var row = await PeekRowAsync(bytes, ct);
+        if (!TypeLine().IsMatch(row))
+            return false;
+        bytes.AdvanceTo((await bytes.ReadAsync(ct)).Buffer.GetPosition(row.Length));
+        return true;
+    }
+
+    /// <summary>Returns the next row as Latin-1, with one letter in place of each quoted field.</summary>
+    private static async Task<string> PeekRowAsync(PipeReader bytes, CancellationToken ct)
     {
         while (true)
         {
@@ -41,12 +61,8 @@ internal static partial class CsvSeparator
             var end = text.AsSpan().IndexOfAny('\r', '\n');
             var isComplete = end >= 0 || read.IsCompleted || start.Length == HeaderBytesMax;
             bytes.AdvanceTo(read.Buffer.Start, isComplete ? read.Buffer.Start : read.Buffer.End);
-            if (!isComplete)
-                continue;
-
-            // A spreadsheet writes no space after a separator, so "Price, EUR" is one heading if the row has others.
-            var header = end < 0 ? text : text[..end];
-            return MostFrequent(header.Replace(", ", "", StringComparison.Ordinal)) is [_, ..] found ? found : [','];
+            if (isComplete)
+                return end < 0 ? text : text[..end];
         }
     }
 
@@ -55,6 +71,9 @@ internal static partial class CsvSeparator
         var most = Math.Max(1, Candidates.Max(each => header.AsSpan().Count(each)));
         return [.. Candidates.Where(each => header.AsSpan().Count(each) == most)];
     }
+
+    [GeneratedRegex(@"^#TYPE [\w.+]+$")]
+    private static partial Regex TypeLine();
 
     /// <summary>A quoted field, whose end may not have been read yet.</summary>
     [GeneratedRegex("(?<=^|[,;\t|])\"(?:[^\"]|\"\")*\"?")]

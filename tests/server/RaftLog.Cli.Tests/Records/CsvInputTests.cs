@@ -11,6 +11,7 @@ public class CsvInputTests(LiveCluster live)
     [InlineData("id;note\r\n007;\"Müller, \"\"a\"\"\nb\"\r\n;\r\n;=1")]
     [InlineData("id,note\r007,\"Müller, \"\"a\"\"\nb\"\r,=1\r")]
     [InlineData("\r\nsep=:\r\nid: note::\r\n007:\"Müller, \"\"a\"\"\nb\"::\r\n\r\n:=1\r\n")]
+    [InlineData("#TYPE Selected.System.String\r\nid;note\r\n007;\"Müller, \"\"a\"\"\nb\"\r\n;=1")]
     [InlineData("id\tnote\r\n007\t\"Müller, \"\"a\"\"\nb\"\r\n\t=1\r\n", "utf-16")]
     public async Task A_table_is_read_as_spreadsheets_save_it(string text, string encodingName = "utf-8")
     {
@@ -31,6 +32,7 @@ public class CsvInputTests(LiveCluster live)
     [InlineData("id,note\n1,a,b\n", "Row 2 of in.csv is not valid. Its field 3 has no name")]
     [InlineData("id,note\n1,a\n2,\"b\n3,c\n", "Row 3 of in.csv is not valid. A quoted field does not end")]
     [InlineData("id;price,EUR\n1;1,50\n", "Cannot tell the separator of in.csv. Its header has as many of each: , ;")]
+    [InlineData("id,note\n1,a\n\02,b\n", "Row 3 of in.csv is not valid. It starts with a NUL")]
     [InlineData("id,id\n1,2\n", "the column id twice")]
     [InlineData("Orders,\nid,note\n", "no column id")]
     [InlineData("id,note\n1,Müller\n", "not valid in UTF-8")]
@@ -50,6 +52,15 @@ public class CsvInputTests(LiveCluster live)
         Assert.Equal(
             value,
             Encoding.UTF8.GetString(Assert.Single(await ReadAsync(Encoding.UTF8.GetBytes(text))).Value!)
+        );
+
+    [Fact]
+    public async Task A_row_that_starts_with_a_number_sign_is_no_comment() =>
+        Assert.Equal(
+            ["""{"#":"#1001","id":"a"}""", """{"#":"1002","id":"b"}"""],
+            (await ReadAsync([.. "#,id\n#1001,a\n1002,b\n"u8])).Select(static each =>
+                Encoding.UTF8.GetString(each.Value!)
+            )
         );
 
     [Fact]
