@@ -3,6 +3,7 @@ using RaftLog.Admin.Models;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
 using RaftLog.Server.CoordinatorRuntime.Groups;
 
 namespace RaftLog.Server.AdminApi.FanOut;
@@ -12,7 +13,13 @@ namespace RaftLog.Server.AdminApi.FanOut;
 /// every group's name and state. Seeing the members requires Describe on the group. Seeing offsets also requires
 /// Describe on their topic.
 /// </summary>
-internal sealed class LocalGroups(NodeId selfId, GroupMetricsSource source, Caller caller, TimeProvider time)
+internal sealed class LocalGroups(
+    NodeId selfId,
+    GroupMetricsSource source,
+    ClientCalls calls,
+    Caller caller,
+    TimeProvider time
+)
 {
     /// <summary>
     /// The timeout of all calls to leaders. It is shorter than the requesting broker's timeout, so a hung leader
@@ -20,7 +27,13 @@ internal sealed class LocalGroups(NodeId selfId, GroupMetricsSource source, Call
     /// </summary>
     private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(1);
 
+    /// <summary>The timeout for the share groups' positions, which precedes <see cref="LeaderTimeout"/>.</summary>
+    private static readonly TimeSpan ShareTimeout = TimeSpan.FromMilliseconds(500);
+
     private readonly Dictionary<string, bool> _seenTopics = [];
+
+    /// <summary>Read only if the query selects by them. The requesting broker reads those of its page.</summary>
+    private Dictionary<string, List<ConsumerLag>> _shareLags = [];
 
     internal async Task<PartialGroupPage> ListAsync(GroupListQuery query)
     {
@@ -36,8 +49,10 @@ internal sealed class LocalGroups(NodeId selfId, GroupMetricsSource source, Call
             groups.RemoveAll(group => !group.StateName.Equals(state, StringComparison.OrdinalIgnoreCase));
         if (query.Type is { } type)
             groups.RemoveAll(group => group.Type.ProtocolName() != type);
+        if (takesAllOffsets)
+            _shareLags = await ReadShareLagsAsync(groups.FindAll(IsVisibleShareGroup));
         if (query.Topic is { } topic)
-            groups.RemoveAll(group => !PartitionsOf(group).Any(lag => lag.Name.Topic == topic));
+            groups.RemoveAll(group => !MayRead(group, topic));
         var total = groups.Count;
         if (!isByLag)
             groups = query.Paging.SelectPageItems(groups, group => query.SortPositionOf(Summarize(group, [])));
@@ -73,6 +88,35 @@ internal sealed class LocalGroups(NodeId selfId, GroupMetricsSource source, Call
         return [.. byId.Values];
     }
 
+    private async Task<Dictionary<string, List<ConsumerLag>>> ReadShareLagsAsync(List<GroupSample> groups)
+    {
+        if (groups.Count == 0)
+            return [];
+        using var timeout = new CancellationTokenSource(ShareTimeout, time);
+        try
+        {
+            var response = await calls.QueryAsync<DescribeShareGroupOffsetsResponse>(
+                caller,
+                selfId,
+                ShareLags.RequestFor(groups.Select(static group => group.GroupId).Distinct()),
+                ShareLags.RequestVersion,
+                timeout.Token
+            );
+            return response
+                .Groups.Where(static group => group.ErrorCode == ErrorCode.None)
+                .ToDictionary(static group => group.GroupId, ShareLags.Of);
+        }
+        catch (Exception e) when (e is ApiException or OperationCanceledException)
+        {
+            return []; // The positions stay unknown.
+        }
+    }
+
+    /// <summary>Also true if the positions of a share group are unknown, so that no topic looks unused.</summary>
+    private bool MayRead(GroupSample group, string topic) =>
+        PartitionsOf(group).Any(lag => lag.Name.Topic == topic)
+        || (IsVisibleShareGroup(group) && !_shareLags.ContainsKey(group.GroupId));
+
     /// <summary>Builds a summary with only the fields that sorting needs.</summary>
     private GroupSummary Summarize(GroupSample group, List<ConsumerLag> lags) =>
         new(
@@ -87,7 +131,13 @@ internal sealed class LocalGroups(NodeId selfId, GroupMetricsSource source, Call
         );
 
     private IEnumerable<ConsumerLag> PartitionsOf(GroupSample group) =>
-        CanDescribe(group) ? ConsumerLags.Of(group).Where(lag => CanDescribe(lag.Name.Topic)) : [];
+        CanDescribe(group)
+            ? (_shareLags.GetValueOrDefault(group.GroupId) ?? ConsumerLags.Of(group)).Where(lag =>
+                CanDescribe(lag.Name.Topic)
+            )
+            : [];
+
+    private bool IsVisibleShareGroup(GroupSample group) => group.Type == GroupType.Share && CanDescribe(group);
 
     private bool CanDescribe(GroupSample group) =>
         caller.IsAuthorized(AclOperation.Describe, AclResource.Group, group.GroupId);

@@ -22,6 +22,7 @@ internal sealed class LocalReporter(
     CallerFactory callers,
     LocalBrokerSampler sampler,
     GroupMetricsSource groupSource,
+    ClientCalls calls,
     MirrorService mirrors,
     IRestartPermission restart,
     BrokerMetrics metrics
@@ -49,7 +50,7 @@ internal sealed class LocalReporter(
             query.Vitals ? BuildStatus() : null,
             query.Topics is { } topics ? Replicas([.. topics]) : null,
             query.Groups is { } groups
-                ? await new LocalGroups(member.Metadata.SelfId, groupSource, caller, node.Time).ListAsync(groups)
+                ? await new LocalGroups(member.Metadata.SelfId, groupSource, calls, caller, node.Time).ListAsync(groups)
                 : null,
             query.Events is { } events ? new LocalEvents(member.Metadata, metrics.History, caller).List(events) : null,
             watch,

@@ -7,6 +7,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
+using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Requests;
 using RaftLog.Server.Security.Authorization;
 
@@ -172,7 +173,7 @@ internal sealed class CallerRedriveCluster(ApiRequest request) : IRedriveCluster
             if (queues.Exists(static queue => queue.ErrorCode != ErrorCode.None))
                 return null;
             positions.AddRange(
-                queues.SelectMany(ShareGroupQueries.LagsOf).Select(static lag => (lag.Name, lag.Position?.Offset ?? 0))
+                queues.SelectMany(ShareLags.Of).Select(static lag => (lag.Name, lag.Position?.Offset ?? 0))
             );
         }
 

@@ -1,10 +1,10 @@
 using RaftLog.Admin.Lag;
 using RaftLog.Admin.Models;
-using RaftLog.Admin.Planning;
 using RaftLog.Configs;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Requests;
 
 namespace RaftLog.Server.AdminApi.Resources;
@@ -72,7 +72,9 @@ internal static class ShareGroupQueries
                 }
             })
         );
-        var lagsOf = responses.SelectMany(static groups => groups).ToDictionary(static group => group.GroupId, LagsOf);
+        var lagsOf = responses
+            .SelectMany(static groups => groups)
+            .ToDictionary(static group => group.GroupId, ShareLags.Of);
         var letters = request.Lags.CountDeadLettersAsync(lagsOf.Keys);
         var (complete, lettersOf) = (
             await request.Lags.ReadAsync([.. lagsOf.Values.SelectMany(static lags => lags)]),
@@ -131,30 +133,18 @@ internal static class ShareGroupQueries
             ?? response.ErrorCode;
     }
 
-    /// <summary>
-    /// Lists the partitions in which the group has started, and those whose leader has not responded.
-    /// </summary>
-    internal static List<ConsumerLag> LagsOf(DescribeShareGroupOffsetsResponse.Group found) =>
-        [
-            .. from topic in found.Topics
-            from row in topic.Partitions
-            where row.StartOffset >= 0 || row.ErrorCode != ErrorCode.None
-            let position = row.StartOffset < 0 ? null : new GroupOffset(row.StartOffset, row.Lag)
-            select new ConsumerLag(new(topic.TopicName, row.PartitionIndex), position, null),
-        ];
-
     internal static async Task<List<DescribeShareGroupOffsetsResponse.Group>> ReadOffsetsAsync(
         ApiRequest request,
         NodeId coordinator,
         IEnumerable<string> ids
     )
     {
-        var query = new DescribeShareGroupOffsetsRequest
-        {
-            IncludeDetails = true,
-            Groups = [.. ids.Select(static id => new DescribeShareGroupOffsetsRequest.Group { GroupId = id })],
-        };
-        return (await request.QueryAsync<DescribeShareGroupOffsetsResponse>(coordinator, query, version: 1)).Groups;
+        var response = await request.QueryAsync<DescribeShareGroupOffsetsResponse>(
+            coordinator,
+            ShareLags.RequestFor(ids),
+            ShareLags.RequestVersion
+        );
+        return response.Groups;
     }
 
     private static GroupMember MemberOf(ShareGroupDescribeResponse.Member member) =>

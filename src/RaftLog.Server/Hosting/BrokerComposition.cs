@@ -436,6 +436,7 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
         var callers = new CallerFactory(handlers.Authorizer, handlers.Audit, node.Time);
         var mirrors = _mirrors!; // CreateServices has set it.
         var sampler = new LocalBrokerSampler(node, member, handlers.Taps, handlers.Quotas, mirrors, metrics);
+        var calls = new ClientCalls(selfId, apis, handlers.Quotas, node.PeerCalls, node.Calls, node.Time);
         return new ApiServices
         {
             Cluster = member.Metadata,
@@ -445,10 +446,10 @@ internal sealed class BrokerComposition(IRequestFaults? requestFaults, Func<bool
             Transactions = handlers.Transactions.Coordinator,
             Security = new(node.Options),
             Callers = callers,
-            Calls = new ClientCalls(selfId, apis, handlers.Quotas, node.PeerCalls, node.Calls, node.Time),
+            Calls = calls,
             Reports = new BrokerReports(
                 selfId,
-                new LocalReporter(node, member, callers, sampler, groupSource, mirrors, restart, metrics),
+                new LocalReporter(node, member, callers, sampler, groupSource, calls, mirrors, restart, metrics),
                 node.PeerCalls,
                 node.Calls,
                 node.Time

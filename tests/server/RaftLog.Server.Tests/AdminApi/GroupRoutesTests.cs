@@ -48,6 +48,22 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
         Assert.Equal(0, (await cluster.Api.GetAsync<Page<GroupSummary>>("groups?search=lister&state=Stable")).Total);
     }
 
+    [Fact]
+    public async Task A_share_group_is_selected_by_its_topic_and_sorted_by_its_lag()
+    {
+        foreach (var topic in (string[])["queued", "queued-other"])
+            await FillAsync(topic);
+        await cluster.CommitAsync("queued-consumers", "queued", 9, 10);
+        await StartQueueAsync("queued-workers", "queued");
+        await StartQueueAsync("queued-others", "queued-other");
+
+        var page = await cluster.Api.UntilAsync<Page<GroupSummary>>("groups?topic=queued&sort=-lag&limit=1", static p =>
+            p is { Total: 2, Items: [{ Id: "queued-workers" }] }
+        );
+
+        Assert.Equal(10, page.Items[0].Lag);
+    }
+
     [Theory]
     [InlineData("name", "0 1")]
     [InlineData("-name", "4 3")]
@@ -275,6 +291,19 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
         Assert.Equal(
             4,
             Assert.Single((await cluster.Api.GetAsync<GroupDetail>("groups/unmoved")).Positions).CommittedOffset?.Value
+        );
+    }
+
+    /// <summary>Starts a share group at the first record of partition 0.</summary>
+    private async Task StartQueueAsync(string group, string topic)
+    {
+        var start = new AlterShareGroupOffsetsRequest
+        {
+            GroupId = group,
+            Topics = [new() { TopicName = topic, Partitions = [new()] }],
+        };
+        await cluster.Kafka.RoundTripAsync<AlterShareGroupOffsetsResponse>(start, 0, static response =>
+            response is { ErrorCode: ErrorCode.None, Responses: [{ Partitions: [{ ErrorCode: ErrorCode.None }] }] }
         );
     }
 
