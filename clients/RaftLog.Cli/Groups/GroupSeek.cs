@@ -75,23 +75,29 @@ internal sealed class GroupSeek : Verb
                 "Set initial offsets with --topic and --to."
             );
 
-        var bound = resets.Exists(static reset => reset.IsUpperBound) ? "up to " : "";
-        var (skipped, repeated) = (
+        var (skipped, repeated, withoutOffset) = (
             resets.Sum(static reset => reset.Skipped),
-            resets.Sum(static reset => reset.Repeated)
+            resets.Sum(static reset => reset.Repeated),
+            resets.Sum(static reset => reset.SkippedWithoutOffset)
         );
+        var bound = resets.Exists(static reset => reset.IsUpperBound) ? "up to " : "";
+        var effect = $"skipping {bound}{DisplayFormat.Count(skipped, "record")} and reprocessing {bound}{repeated:N0}";
+        if (withoutOffset > 0)
+            effect +=
+                $", and leaving {DisplayFormat.Count(withoutOffset, "record")} unread in partitions without a committed offset";
         var summary = $"group {group} in {DisplayFormat.Count(resets.Count, "partition")}";
         var row = new Row
         {
             { "group", group },
             { "skipped", skipped },
             { "repeated", repeated },
+            { "skippedWithoutOffset", withoutOffset },
             { "partitions", Cell.Table(resets.Select(RowOf)) },
         };
         await run.ConfirmAndApplyAsync(
             "GroupSeek",
             new PlannedChange(
-                $"reset the offsets of {summary}, skipping {bound}{DisplayFormat.Count(skipped, "record")} and reprocessing {bound}{repeated:N0}",
+                $"reset the offsets of {summary}, {effect}",
                 $"Reset the offsets of {summary}.",
                 row,
                 () => positions.AlterAsync(resets.ToDictionary(static reset => reset.Name, static reset => reset.To))

@@ -16,6 +16,9 @@ internal sealed record OffsetReset(TopicPartition Name, LogRange Log, GroupOffse
 
     internal long Repeated => Math.Max(0, Before - After) + Math.Min(Log.End - After, FinishedAbove);
 
+    /// <summary>The records that a group without a position would have read from the earliest offset.</summary>
+    internal long SkippedWithoutOffset => From is null ? After - Log.Start : 0;
+
     /// <summary>True if the counts are upper bounds, because finished records may lie on either side.</summary>
     internal bool IsUpperBound => FinishedAbove > 0 && After > Before && After < Log.End;
 

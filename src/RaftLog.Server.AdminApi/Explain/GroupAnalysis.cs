@@ -49,6 +49,19 @@ internal sealed class GroupAnalysis
 
     internal string Summarize(List<Cause> causes)
     {
+        // A stopped group has no position in a partition from which it has never received a record.
+        var unlisted = Positions
+            .CountBy(static each => each.After.Topic)
+            .Sum(each =>
+                Snapshot.Image.TryGetTopic(each.Key, out var topic) ? topic.Partitions.Length - each.Value : 0
+            );
+        return unlisted > 0
+            ? $"{SummarizePositions(causes, " of its partitions")} It has neither an offset nor a member in {Count(unlisted, "other partition")} of its topics, so any records there may be unread."
+            : SummarizePositions(causes, "");
+    }
+
+    private string SummarizePositions(List<Cause> causes, string scope)
+    {
         var name = $"Group '{Group.Id}'";
         if (Positions.Count == 0)
             return $"{name} has {Count(Group.Members.Count, "member")}, and no committed offsets or assigned partitions that you are authorized to describe.";
@@ -78,7 +91,7 @@ internal sealed class GroupAnalysis
                 : $"{name} does not appear to be behind, with a lag of {RecordCount(lag)}.{unknown}";
         if (written > 0)
             return $"{name} is keeping up, with a lag of {RecordCount(lag)}. {rates}";
-        return $"{name} has consumed all records.{(lag > 0 && causes.Count == 0 ? $" Its lag of {lag} counts offsets that consumers never receive, such as transaction markers." : "")}";
+        return $"{name} has consumed all records{scope}.{(lag > 0 && causes.Count == 0 ? $" Its lag of {lag} counts offsets that consumers never receive, such as transaction markers." : "")}";
     }
 
     private static bool IsStable(GroupDetail group) => group.State is "Stable" or "Empty";

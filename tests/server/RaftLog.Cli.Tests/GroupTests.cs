@@ -93,6 +93,29 @@ public class GroupTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Seek_and_explain_mention_the_partitions_without_an_offset()
+    {
+        var scene = await CliScenario.SetAsync(live);
+        await scene.DoAsync("group seek payments -t orders -p 0 --to end --yes");
+
+        var explained = await scene.Shell.UntilAsync($"explain group {scene.Payments} --for 100ms", static outcome =>
+            outcome.Out.Contains("has consumed all records", StringComparison.Ordinal)
+        );
+        var preview = await scene.DoAsync("group seek payments --to end --dry-run");
+
+        Assert.EndsWith(
+            "all records of its partitions. It has neither an offset nor a member in 2 other partitions of its topics, so any records there may be unread.",
+            explained.Lines[0],
+            StringComparison.Ordinal
+        );
+        Assert.EndsWith(
+            "and leaving 4 records unread in partitions without a committed offset.",
+            preview.Lines[0],
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task Seek_shows_its_effect_and_stays_within_the_partitions()
     {
         var scene = await CliScenario.SetAsync(live);
