@@ -240,7 +240,7 @@ internal static class MemberCauses
                 $"Each other member's partitions receive {Number(usual)} records/s on average.",
             ],
             isSkewed
-                ? "The load is skewed: this member is no slower than the others, but receives more records. Check its partitions for hot keys, or add members."
+                ? $"The load is skewed: this member is no slower than the others, but receives more records. Check its partitions for hot keys{(own.Count > 1 ? ", or add members" : "")}."
                 : "Check the consumer's host and the services that it calls. If you stop it, the other members take over its partitions.",
             $"raftlog group lag {ShellArgument(group.Group.Id)}"
         );
@@ -255,22 +255,25 @@ internal static class MemberCauses
                 "catchingUp",
                 "The group is catching up on a backlog.",
                 [DescribeCatchUp(read, written, lag)],
-                "Wait, or add members to catch up sooner."
+                CanUseMoreMembers(group)
+                    ? "Wait, or add members to catch up sooner."
+                    : "Wait, or speed up the members' processing. More members would be idle."
             );
-        var (members, partitions) = (group.Group.Members.Count, group.Positions.Count);
         return new Cause(
             Severity.Warning,
             "tooSlow",
             "The group's consumers read more slowly than producers write.",
             [
                 DescribeCatchUp(read, written, lag),
-                $"The group has {Count(members, "member")} for {Count(partitions, "partition")}.",
+                $"The group has {Count(group.Group.Members.Count, "member")} for {Count(group.Positions.Count, "partition")}.",
             ],
-            members < partitions
+            CanUseMoreMembers(group)
                 ? "Add members, or speed up their processing."
                 : "More members would be idle: add partitions first, or speed up the members' processing."
         );
     }
+
+    private static bool CanUseMoreMembers(GroupAnalysis group) => group.Group.Members.Count < group.Positions.Count;
 
     private static (double Read, double Written, long Lag) Sums(List<GroupPartitionProgress> positions) =>
         (

@@ -315,6 +315,24 @@ public class GroupLagTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task A_group_with_a_member_for_each_partition_is_not_advised_to_add_one()
+    {
+        var scene = new CliScenario(live);
+        await scene.CreateAsync(scene.Orders);
+        await scene.DoAsync("produce orders", string.Join('\n', Enumerable.Range(0, 2000)));
+        await using var slow = BackgroundProgram.Member(
+            scene,
+            scene.Orders,
+            "tortoise",
+            BackgroundProgram.Reads(each: TimeSpan.FromMilliseconds(50))
+        );
+
+        var seen = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "catchingUp");
+
+        Assert.EndsWith("More members would be idle.", seen.Advice, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task One_member_that_is_slower_than_the_other()
     {
         var scene = new CliScenario(live);
