@@ -67,7 +67,8 @@ internal sealed class KafkaConfigsKey(
     {
         foreach (var (config, value) in get(owner))
         {
-            if (ProblemWith(config, value) is { } problem)
+            // Options from code still have their units.
+            if (ProblemWith(config, Units.WithoutUnit(config, value)) is { } problem)
                 errors.Add(Join(path, config), problem);
         }
     }

@@ -20,7 +20,10 @@ internal static class EffectiveBrokerConfigs
         var nodeId = Text(options.Node.Id);
         var fetch = new FetchOptions();
         var pairs = new Dictionary<string, string>(
-            options.TopicDefaults.Concat(options.Groups).Concat(options.Transactions),
+            options
+                .TopicDefaults.Concat(options.Groups)
+                .Concat(options.Transactions)
+                .Select(static each => KeyValuePair.Create(each.Key, Units.WithoutUnit(each.Key, each.Value))),
             StringComparer.Ordinal
         )
         {

@@ -41,11 +41,13 @@ public sealed class EmbeddedBrokerTests
         Assert.Equal(["b"], await broker.ReadAsync("made-by-asking"));
     }
 
-    [Fact]
-    public async Task Topics_have_the_configs_they_are_created_with()
+    [Theory]
+    [InlineData("12345")]
+    [InlineData("12345ms")]
+    public async Task Topics_have_the_configs_they_are_created_with(string retention)
     {
         await using var broker = await EmbeddedBroker.StartAsync(
-            new() { TopicDefaults = { ["retention.ms"] = "12345" } },
+            new() { TopicDefaults = { ["retention.ms"] = retention } },
             Cancel
         );
         await broker.CreateTopicAsync(
