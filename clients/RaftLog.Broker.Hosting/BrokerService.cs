@@ -35,7 +35,16 @@ internal sealed class BrokerService(Func<BrokerOptions> read, RaftLogBroker brok
     public Task StoppedAsync(CancellationToken cancellationToken) =>
         broker.Server?.StopAsync(DrainTimeout) ?? Task.CompletedTask;
 
-    // Server is not null: it was set when the broker started.
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        broker.Server!.Completion.WaitAsync(stoppingToken);
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        try
+        {
+            // Server is not null: it was set when the broker started.
+            await broker.Server!.Completion.WaitAsync(stoppingToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // A host that is disposed without StopAsync would log the cancellation as a failure.
+        }
+    }
 }

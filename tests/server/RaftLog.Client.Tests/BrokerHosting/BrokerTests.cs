@@ -47,6 +47,23 @@ public sealed class BrokerTests : IDisposable
     }
 
     [Fact]
+    public async Task Disposing_a_running_host_is_no_failure_of_the_broker()
+    {
+        var builder = Application([]);
+        builder.Services.AddRaftLogBroker(InMemory);
+        BackgroundService service;
+        using (var host = builder.Build())
+        {
+            await host.StartAsync(Cancel);
+            service = host.Services.GetServices<IHostedService>().OfType<BackgroundService>().Single();
+            await new BrokerDependentService(host.Services.GetRequiredService<RaftLogBroker>()).StartAsync(Cancel);
+        }
+
+        // The host has started the service.
+        Assert.Null(await Record.ExceptionAsync(() => service.ExecuteTask!));
+    }
+
+    [Fact]
     public async Task The_health_check_follows_the_broker()
     {
         var builder = Application([]);
