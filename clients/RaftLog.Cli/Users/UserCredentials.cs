@@ -28,8 +28,8 @@ internal static class UserCredentials
         await FindAsync(admin, name, ct)
         ?? throw new CliException(
             ExitCode.NotFound,
-            $"User {name} does not exist.",
-            "The cluster has no SCRAM credentials for that name.",
+            $"The cluster stores no user {name}.",
+            "It has no SCRAM credentials for that name. The administrator of broker.yaml is not stored: change security.administrator instead.",
             "raftlog user list"
         );
 

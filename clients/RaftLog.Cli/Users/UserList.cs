@@ -19,7 +19,9 @@ internal sealed class UserList : Verb
         run.Output.List(
             "UserList",
             rows,
-            run.WithConnectionFlags("There are no users. To add one: raftlog user add NAME")
+            run.WithConnectionFlags(
+                "The cluster stores no users; the administrator of broker.yaml is not listed. To add one: raftlog user add NAME"
+            )
         );
     }
 }

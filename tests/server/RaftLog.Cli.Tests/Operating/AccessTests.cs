@@ -197,7 +197,7 @@ public class AccessTests(LiveCluster live)
         await alice.DoAsync("debug api-versions --broker 1 --sasl-mechanism SCRAM-SHA-256");
         Assert.Contains(scene.Own("alice SCRAM-SHA-256,SCRAM-SHA-512"), (await scene.DoAsync("user list")).Rows);
         await scene.DoAsync("user remove alice --yes");
-        (await scene.RunAsync("user passwd alice", "other\n")).Fails(ExitCode.NotFound);
+        (await scene.RunAsync("user passwd alice", "other\n")).Fails(ExitCode.NotFound, "security.administrator");
     }
 
     [Theory]
