@@ -45,6 +45,8 @@ internal static class ErrorRemedies
                 "A transaction may have taken longer than TransactionTimeout. Dispose it, and begin another.",
             ErrorCode.BrokerNotAvailable or ErrorCode.BrokerIdNotRegistered =>
                 "Check the broker id against the cluster's brokers.",
+            ErrorCode.InvalidConfig => "Correct the config's name or value.",
+            ErrorCode.InvalidReplicationFactor => "Choose at most as many replicas as the cluster has running brokers.",
             ErrorCode.InvalidReplicaAssignment => "List only brokers of this cluster, without duplicates.",
             ErrorCode.NoReassignmentInProgress => "The reassignment may have finished: list the reassignments again.",
             ErrorCode.PreferredLeaderNotAvailable =>
