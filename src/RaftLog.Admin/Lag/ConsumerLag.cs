@@ -75,10 +75,19 @@ internal static class ConsumerLags
         : 0;
 
     /// <summary>Returns a warning for the partition that is nearest to losing unread records, if it is near.</summary>
-    internal static string? RetentionWarning(this IEnumerable<ConsumerLag> lags, string group) =>
-        lags.MaxBy(static each => each.RetentionUsed) is { RetentionUsed: > UnreadRecord.RetentionWarning } worst
-            ? $"Retention will soon delete records that group {group} has not read: offset {worst.FirstUnread?.Offset} of {worst.Name} has used {(int)Math.Min(100, worst.RetentionUsed.Value * 100)} % of its retention. Start or add consumers, or raise retention.ms and retention.bytes."
-            : null;
+    internal static string? RetentionWarning(this IEnumerable<ConsumerLag> lags, string group)
+    {
+        if (
+            lags.MaxBy(static each => each.RetentionUsed)
+            is not { RetentionUsed: > UnreadRecord.RetentionWarning } worst
+        )
+            return null;
+        var usage =
+            $"offset {worst.FirstUnread?.Offset} of {worst.Name} has used {(int)Math.Min(100, worst.RetentionUsed.Value * 100)} % of its retention";
+        return worst.Position is { Unfinished: not null }
+            ? $"Share group {group} has old unfinished records: {usage}. The topic's share.retention.policy decides whether they are then deleted, become dead letters, or wait and fill the disk. Start or add workers."
+            : $"Retention will soon delete records that group {group} has not read: {usage}. Start or add consumers, or raise retention.ms and retention.bytes.";
+    }
 
     /// <summary>Returns the summary with the topics and figures of these partitions.</summary>
     internal static GroupSummary With(this GroupSummary group, List<ConsumerLag> lags) =>

@@ -141,7 +141,7 @@ internal sealed class QueueAnalysis(
             "Failed records are discarded, because the group has no dead-letter topic.",
             each => Growth(each, static q => q.Discarded),
             "Discarded while sampling",
-            "Set errors.deadletterqueue.topic.name, and check the workers' logs."
+            "Give the group a dead-letter topic with raftlog queue create, and check the workers' logs."
         );
         yield return Find(
             Severity.Warning,
@@ -149,7 +149,7 @@ internal sealed class QueueAnalysis(
             "Retention or DeleteRecords has deleted unfinished records.",
             static each => each.Queue?.Trimmed ?? 0,
             "Deleted since the partition's leader changed",
-            "Set the topic's share.retention.policy to wait or dead-letter."
+            "No action is needed after an intended trim, which never waits. Otherwise set the topic's share.retention.policy to wait or dead-letter."
         );
         yield return Find(
             Severity.Warning,

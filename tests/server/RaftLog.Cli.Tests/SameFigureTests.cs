@@ -69,6 +69,22 @@ public class SameFigureTests(LiveCluster live)
         static int HoursOf(JsonElement ms) => (int)TimeSpan.FromMilliseconds(ms.GetDouble()).TotalHours;
     }
 
+    [Fact]
+    public async Task A_queue_is_not_told_that_retention_will_delete_its_records()
+    {
+        var scene = new CliScenario(live);
+        await scene.DoAsync("queue create billing orders");
+        await using var producer = live.Client.CreateProducer<string, string>();
+        var options = new RecordOptions { Timestamp = DateTimeOffset.UtcNow.AddHours(-160) };
+        await producer.SendAsync(scene.Orders, "k", "v", options, Ct);
+
+        var cli = await scene.Shell.UntilAsync(scene.Own("group describe billing"), static each =>
+            each.Error.Contains("% of its retention", StringComparison.Ordinal)
+        );
+
+        Assert.Contains("The topic's share.retention.policy decides", cli.Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("--grep Müller", "search=Müller", "0")]
     [InlineData("--grep иван -i", "search=иван", "1")]

@@ -60,6 +60,10 @@ internal sealed class ConfigComparison(
         }
     }
 
+    /// <summary>A queue's topic can keep unfinished records beyond its limits.</summary>
+    private bool KeepsUnfinishedRecords =>
+        ValueOf(source, Kafka.ShareRetentionPolicy) is not (null or Kafka.ShareRetentionDelete);
+
     private static string? ValueOf(IReadOnlyDictionary<string, ConfigValue> configs, string name) =>
         configs.GetValueOrDefault(name).Value;
 
@@ -74,21 +78,19 @@ internal sealed class ConfigComparison(
     private static long RetentionOf(IReadOnlyDictionary<string, ConfigValue> configs, string name) =>
         HasPolicy(configs, CleanupPolicy.Delete) ? NumberOf(configs, name) : long.MaxValue;
 
-    /// <summary>A queue's topic can keep unfinished records beyond its limits.</summary>
-    private long SourceRetentionOf(string name) =>
-        ValueOf(source, Kafka.ShareRetentionPolicy) is null or Kafka.ShareRetentionDelete
-            ? RetentionOf(source, name)
-            : long.MaxValue;
+    private long SourceRetentionOf(string name) => KeepsUnfinishedRecords ? long.MaxValue : RetentionOf(source, name);
 
     private string Describe(string name, string consequence)
     {
         if (source.Count == 0)
             return $"The target has {name}={ValueOf(target, name)}, so {consequence}. Comparing the source's configs needs DescribeConfigs.";
-        var isInEffect =
-            !name.StartsWith("retention.", StringComparison.Ordinal) || HasPolicy(source, CleanupPolicy.Delete);
-        var atSource = isInEffect
-            ? ValueOf(source, name)
-            : $"no retention ({Kafka.CleanupPolicy}={ValueOf(source, Kafka.CleanupPolicy)})";
+        var isRetention = name.StartsWith("retention.", StringComparison.Ordinal);
+        var atSource =
+            isRetention && !HasPolicy(source, CleanupPolicy.Delete)
+                ? $"no retention ({Kafka.CleanupPolicy}={ValueOf(source, Kafka.CleanupPolicy)})"
+            : isRetention && KeepsUnfinishedRecords
+                ? $"{ValueOf(source, name)} with {Kafka.ShareRetentionPolicy}={ValueOf(source, Kafka.ShareRetentionPolicy)}"
+            : ValueOf(source, name);
         return $"The target has {name}={ValueOf(target, name)} and the source has {atSource}, so {consequence}.";
     }
 }

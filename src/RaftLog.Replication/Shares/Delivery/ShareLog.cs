@@ -8,7 +8,7 @@ internal static partial class ShareLog
     [LoggerMessage(
         6400,
         LogLevel.Warning,
-        "Unfinished records deleted: retention or DeleteRecords removed {Count} offsets of {Partition} before share group {Group} finished them. Set the topic's share.retention.policy, raise its retention, or add workers"
+        "Unfinished records deleted: retention or DeleteRecords removed {Count} offsets of {Partition} before share group {Group} finished them. Unless this was an intended trim, set the topic's share.retention.policy, raise its retention, or add workers"
     )]
     internal static partial void RecordsTrimmed(ILogger logger, long count, TopicPartition partition, string group);
 
