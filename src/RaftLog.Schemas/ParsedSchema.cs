@@ -91,12 +91,13 @@ public abstract class ParsedSchema
         && Dependencies.All(own => other.Dependencies.Any(each => own.Schema.HasSameData(each.Schema)));
 
     /// <summary>Converts the bytes that follow a record's schema id to JSON.</summary>
+    /// <param name="withDefaults">True to add the fields that Protobuf omits because they have their default.</param>
     /// <returns>The JSON, and the reason that it may differ from the producer's data; null if there is none.</returns>
     /// <exception cref="SchemaException">The bytes do not match the schema.</exception>
-    public (byte[] Json, string? Warning) Decode(ReadOnlyMemory<byte> payload)
+    public (byte[] Json, string? Warning) Decode(ReadOnlyMemory<byte> payload, bool withDefaults = false)
     {
         string? warning = null;
-        var json = JsonText.Write(writer => warning = Decode(payload, writer, new WorkBudget()));
+        var json = JsonText.Write(writer => warning = Decode(payload, withDefaults, writer, new WorkBudget()));
         return (JsonEscapes.Reduce(json), Conflict ?? warning);
     }
 
@@ -142,7 +143,12 @@ public abstract class ParsedSchema
     private protected abstract bool HasSameData(ParsedSchema other);
 
     /// <summary>Returns a warning, or null.</summary>
-    private protected abstract string? Decode(ReadOnlyMemory<byte> payload, Utf8JsonWriter json, WorkBudget budget);
+    private protected abstract string? Decode(
+        ReadOnlyMemory<byte> payload,
+        bool withDefaults,
+        Utf8JsonWriter json,
+        WorkBudget budget
+    );
 
     private protected abstract byte[] Encode(JsonElement value, string? message, WorkBudget budget);
 

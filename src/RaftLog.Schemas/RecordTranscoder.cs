@@ -33,6 +33,9 @@ public sealed class RecordTranscoder(Func<string, Task<JsonElement?>> get)
     private readonly Dictionary<Source, int> _unknownIds = [];
     private long _cachedChars;
 
+    /// <summary>True to add the fields that Protobuf omits, so that a filter finds their default values.</summary>
+    public bool WithDefaults { get; init; }
+
     /// <summary>
     /// Returns null if the data has no schema id, if the registry does not have that id, or if the data may be plain
     /// binary data that only starts like an id.
@@ -113,11 +116,11 @@ public sealed class RecordTranscoder(Func<string, Task<JsonElement?>> get)
         }
     }
 
-    private static DecodedData Decode(SchemaId id, ParsedSchema schema, ReadOnlyMemory<byte> payload)
+    private DecodedData Decode(SchemaId id, ParsedSchema schema, ReadOnlyMemory<byte> payload)
     {
         try
         {
-            var (json, warning) = schema.Decode(payload);
+            var (json, warning) = schema.Decode(payload, WithDefaults);
             return new(id, schema.Type, json, null, warning is null ? null : $"With schema {id}, {warning}.");
         }
         catch (SchemaException e)

@@ -59,7 +59,7 @@ internal sealed class Consume : Verb
     private readonly Option<FieldFilter?> _where = Values.Of<FieldFilter?>(
         "--where",
         "CONDITION",
-        $"Print only records whose JSON value meets this condition: {FieldFilter.Syntax}.",
+        $"Print only records whose JSON value meets {FieldFilter.Syntax}.",
         FieldFilter.Parse
     );
     private readonly Option<RecordTemplate?> _format = Values.Of<RecordTemplate?>(
@@ -129,7 +129,7 @@ internal sealed class Consume : Verb
         var client = await run.ConnectAsync();
         if (group is not null)
             await ShareGroups.RejectAsync(run, client.Admin, group);
-        using var decoder = new RecordDecoder(run, isEnabled: !run.Get(_noDecode));
+        using var decoder = new RecordDecoder(run, isEnabled: !run.Get(_noDecode), withDefaults: run.Has(_where));
         var pattern = run.Get(_grep);
         if (pattern is not null && run.Get(_ignoreCase))
             pattern = new Regex($"{pattern}", pattern.Options | RegexOptions.IgnoreCase);

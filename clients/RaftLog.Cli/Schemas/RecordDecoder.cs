@@ -37,7 +37,7 @@ internal readonly record struct DecodedRecord(DecodedData? Key, DecodedData? Val
 /// Decodes consumed records. It looks for the registry only when a record has a schema id. After a registry failure, it
 /// uses only the cached schemas until a backoff has passed.
 /// </summary>
-internal sealed class RecordDecoder(Invocation run, bool isEnabled) : IDisposable
+internal sealed class RecordDecoder(Invocation run, bool isEnabled, bool withDefaults) : IDisposable
 {
     private const double BackoffSecondsMax = 60;
 
@@ -59,7 +59,7 @@ internal sealed class RecordDecoder(Invocation run, bool isEnabled) : IDisposabl
         var header = record.Headers.GetLast(SchemaFraming.HeaderOf(isKey))?.Value;
         if (!isEnabled || data is null || !SchemaFraming.TryReadId(header ?? data, out var id))
             return null;
-        _transcoder ??= new(GetAsync);
+        _transcoder ??= new(GetAsync) { WithDefaults = withDefaults };
         if (_failedAt is { } failedAt && Stopwatch.GetElapsedTime(failedAt).TotalSeconds >= _backoffSeconds)
         {
             _failedAt = null;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace RaftLog.Admin.Text;
 
@@ -9,9 +10,10 @@ namespace RaftLog.Admin.Text;
 /// A condition on a field of a JSON value, such as <c>customer.country=DE</c>. An array matches if one of its elements
 /// does, unless the path names an index. A value that is no JSON, or lacks the field, never matches.
 /// </summary>
-internal sealed class FieldFilter
+internal sealed partial class FieldFilter
 {
-    internal const string Syntax = "a field's path, one of = != < <= > >=, and a value, such as customer.country=DE";
+    internal const string Syntax =
+        "a single comparison: a field's path, one of = != < <= > >=, and a plain or double-quoted value, such as customer.country=DE";
 
     /// <summary>An operator precedes those that it starts with.</summary>
     private static readonly (string Text, Func<int, bool> Accepts)[] Operators =
@@ -45,7 +47,7 @@ internal sealed class FieldFilter
         var comparison = Array.Find(Operators, each =>
             at > 0 && text.AsSpan(at).StartsWith(each.Text, StringComparison.Ordinal)
         );
-        return comparison.Text is null || string.IsNullOrWhiteSpace(text[..at])
+        return comparison.Text is null || string.IsNullOrWhiteSpace(text[..at]) || ForeignSyntax().IsMatch(text)
             ? throw new FormatException(Syntax)
             : new(text[..at].Trim(), comparison, text[(at + comparison.Text.Length)..].Trim());
     }
@@ -65,6 +67,17 @@ internal sealed class FieldFilter
             return false;
         }
     }
+
+    /// <summary>Matches syntax of SQL and JSONPath, which would silently become a part of the path or value.</summary>
+    [GeneratedRegex(
+        """
+            ^\s*\$\.
+            | ^(?>[^=!<>]+) (<> | =[<>]\s*-?\d)
+            | ^(?>[^=!<>]+ [=!<>]+ \s*) ('.*'\s*$ | ("[^"]*")? [^"]* (\s(and|or)\s | && | \|\|) \s* [\w.]+ \s* [=!<>])
+            """,
+        RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace
+    )]
+    private static partial Regex ForeignSyntax();
 
     /// <summary>
     /// Returns the rest of a path after a name, which may contain dots; null if the path has another.

@@ -62,7 +62,12 @@ internal sealed class AvroSchema : ParsedSchema
     private protected override bool HasSameData(ParsedSchema other) =>
         other is AvroSchema avro && Shapes().ToHashSet().SetEquals(avro.Shapes());
 
-    private protected override string? Decode(ReadOnlyMemory<byte> payload, Utf8JsonWriter json, WorkBudget budget)
+    private protected override string? Decode(
+        ReadOnlyMemory<byte> payload,
+        bool withDefaults,
+        Utf8JsonWriter json,
+        WorkBudget budget
+    )
     {
         AvroDecoder.Decode(_root, payload, json, budget);
         return null;

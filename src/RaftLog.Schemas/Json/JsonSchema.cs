@@ -37,7 +37,12 @@ internal sealed class JsonSchema : ParsedSchema
 
     private protected override string? FindConflictingType() => _ambiguousUri;
 
-    private protected override string? Decode(ReadOnlyMemory<byte> payload, Utf8JsonWriter json, WorkBudget budget)
+    private protected override string? Decode(
+        ReadOnlyMemory<byte> payload,
+        bool withDefaults,
+        Utf8JsonWriter json,
+        WorkBudget budget
+    )
     {
         new JsonText(payload).Root.WriteTo(json);
         return null;

@@ -10,7 +10,7 @@ namespace RaftLog.Schemas.Protobuf;
 /// Converts a binary message to ProtoJSON. An <c>Any</c> is shown as its type URL and bytes, and an unknown field under
 /// its number.
 /// </summary>
-internal sealed class ProtoDecoder(ProtoFile file, Utf8JsonWriter json, WorkBudget budget)
+internal sealed class ProtoDecoder(ProtoFile file, bool withDefaults, Utf8JsonWriter json, WorkBudget budget)
 {
     /// <summary>Describes the first unknown field; null if there is none.</summary>
     internal string? Warning { get; private set; }
@@ -27,7 +27,7 @@ internal sealed class ProtoDecoder(ProtoFile file, Utf8JsonWriter json, WorkBudg
 
         var wire = new WireMessage(bytes, budget);
         json.WriteStartObject();
-        foreach (var number in wire.Numbers)
+        foreach (var number in withDefaults ? wire.Numbers.Union(NumbersWithDefault(type)) : wire.Numbers)
         {
             if (file.FindField(type, number) is { } field)
             {
@@ -45,6 +45,11 @@ internal sealed class ProtoDecoder(ProtoFile file, Utf8JsonWriter json, WorkBudg
 
         json.WriteEndObject();
     }
+
+    private static IEnumerable<int> NumbersWithDefault(ProtoMessage type) =>
+        type
+            .Fields.Values.Where(static each => each is { OmitsDefault: true, IsRepeated: false })
+            .Select(static each => each.Proto.Number);
 
     private static string TextOf(ProtoField field, WireValue value) =>
         field.IsNumeric ? ProtoScalars.Format(field, value.Bits) : Encoding.UTF8.GetString(value.Bytes.Span);

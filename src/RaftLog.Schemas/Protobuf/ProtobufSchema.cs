@@ -99,7 +99,12 @@ internal sealed class ProtobufSchema : ParsedSchema
     private protected override IReadOnlyList<Incompatibility> Compare(ParsedSchema writer, WorkBudget budget) =>
         ProtoCompatibility.Find(_file, ((ProtobufSchema)writer)._file, budget);
 
-    private protected override string? Decode(ReadOnlyMemory<byte> payload, Utf8JsonWriter json, WorkBudget budget)
+    private protected override string? Decode(
+        ReadOnlyMemory<byte> payload,
+        bool withDefaults,
+        Utf8JsonWriter json,
+        WorkBudget budget
+    )
     {
         if (!SchemaFraming.TryReadMessageIndexes(payload.Span, out var indexes, out var length))
             throw new SchemaException("the Protobuf message indexes are malformed");
@@ -107,7 +112,7 @@ internal sealed class ProtobufSchema : ParsedSchema
         var message = Find(indexes, countsEntries: true)
             ?? withoutEntries
             ?? throw new SchemaException($"the schema has no message with the indexes [{string.Join(", ", indexes)}]");
-        var decoder = new ProtoDecoder(_file, json, budget);
+        var decoder = new ProtoDecoder(_file, withDefaults, json, budget);
         decoder.WriteMessage(message, payload[length..]);
         return withoutEntries is null || withoutEntries == message
             ? decoder.Warning

@@ -33,7 +33,8 @@ internal sealed class RecordBrowser
     private RecordBrowser(ApiRequest request)
     {
         _topic = request.Topic(request.Name, ApiKey.Fetch, AclOperation.Read);
-        (_request, _query, _decoder) = (request, RecordQuery.Of(request), TypedRecordDecoder.For(request));
+        (_request, _query) = (request, RecordQuery.Of(request));
+        _decoder = TypedRecordDecoder.For(request, _query);
         var token = Paging.ReadToken(request.Text(Paging.Token), _query.Order);
         (_progress, _isFirstPage) = (ScanProgress.Parse(token, _topic.Partitions.Length), token is null);
         _isWide = _query.Partition is null && _topic.Partitions.Length > ScanProgress.PositionsMax;

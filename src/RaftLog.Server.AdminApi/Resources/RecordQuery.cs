@@ -46,7 +46,7 @@ internal sealed record RecordQuery(
     );
     private static readonly ApiParameter WithField = new(
         "where",
-        $"Only records whose JSON value meets this condition: {FieldFilter.Syntax}."
+        $"Only records whose JSON value meets {FieldFilter.Syntax}."
     );
     private static readonly ApiParameter Size = ApiParameter.Integer(
         "limit",

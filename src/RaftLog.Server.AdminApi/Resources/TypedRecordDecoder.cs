@@ -27,14 +27,20 @@ internal sealed class TypedRecordDecoder
     private readonly RecordTranscoder _transcoder;
     private TimeSpan _lookupTime;
 
-    private TypedRecordDecoder(ApiRequest request) =>
-        (_request, _transcoder, _started) = (request, new(GetAsync), request.Services.Time.GetTimestamp());
+    private TypedRecordDecoder(ApiRequest request, bool withDefaults) =>
+        (_request, _transcoder, _started) = (
+            request,
+            new(GetAsync) { WithDefaults = withDefaults },
+            request.Services.Time.GetTimestamp()
+        );
 
     internal HashSet<Gap> Gaps { get; } = [];
 
     /// <summary>Returns null if the cluster has no schemas.</summary>
-    internal static TypedRecordDecoder? For(ApiRequest request) =>
-        request.Image.TryGetTopic(TopicNames.Schemas, out _) ? new(request) : null;
+    internal static TypedRecordDecoder? For(ApiRequest request, RecordQuery query) =>
+        request.Image.TryGetTopic(TopicNames.Schemas, out _)
+            ? new(request, withDefaults: query.Where is not null)
+            : null;
 
     internal static int JsonLengthOf(StoredRecord record) =>
         (record.Key?.Decoded?.Json?.Length ?? 0) + (record.Value?.Decoded?.Json?.Length ?? 0);

@@ -86,6 +86,27 @@ public class SameFigureTests(LiveCluster live)
     }
 
     [Theory]
+    [InlineData("paid=false")]
+    [InlineData("count<1")]
+    [InlineData("state=NEW")]
+    public async Task A_filter_finds_the_values_that_Protobuf_omits(string condition)
+    {
+        var scene = new CliScenario(live);
+        await scene.CreateAsync(scene.Orders);
+        scene.Shell.Write(
+            "order.proto",
+            "syntax = 'proto3'; message Order { bool paid = 1; int32 count = 2; State state = 3; } enum State { NEW = 0; DONE = 1; }"
+        );
+        await scene.DoAsync("schema register orders-value order.proto");
+        await scene.DoAsync(
+            "produce orders --subject orders-value",
+            "{\"paid\":true,\"count\":2,\"state\":\"DONE\"}\n{}"
+        );
+
+        await AssertFoundAsync(scene, $"--where {condition}", $"where={condition}", "1");
+    }
+
+    [Theory]
     [InlineData("--grep Müller", "search=Müller", "0")]
     [InlineData("--grep иван -i", "search=иван", "1")]
     [InlineData(@"--grep n.:\s12", "search=\"n\": 12", "1")]
@@ -101,6 +122,11 @@ public class SameFigureTests(LiveCluster live)
             "{\"name\":\"M\\u00FCller\",\"n\":2}\n{\"name\":\"\\u0418ван\",\"n\":12}\nn>2"
         );
 
+        await AssertFoundAsync(scene, flags, query, offsets);
+    }
+
+    private async Task AssertFoundAsync(CliScenario scene, string flags, string query, string offsets)
+    {
         var cli = (await scene.DoAsync($"consume orders --until end -o json {flags}")).Items;
         var api = (await GetAsync($"topics/{scene.Orders}/records?{query}")).GetProperty("items").EnumerateArray();
 

@@ -77,6 +77,21 @@ public sealed class RecordTextTests
     [InlineData("=x")]
     [InlineData(" =x")]
     [InlineData("a!b")]
+    [InlineData("id<>1")]
+    [InlineData("id=>1")]
+    [InlineData("id='1'")]
+    [InlineData("$.id=1")]
+    [InlineData("id=1 AND price>3")]
+    [InlineData("city=\"Bonn\" && ok=true")]
     public void A_malformed_condition_is_rejected(string condition) =>
         Assert.Throws<FormatException>(() => FieldFilter.Parse(condition));
+
+    [Theory]
+    [InlineData("a=Tom and Jerry", "Tom and Jerry")]
+    [InlineData("a=<b>", "<b>")]
+    [InlineData("a=O'Neill", "O'Neill")]
+    [InlineData("a=\"'1'\"", "'1'")]
+    [InlineData("a=\"x=1 or y=2\"", "x=1 or y=2")]
+    public void A_value_may_resemble_an_expression(string condition, string field) =>
+        Assert.True(FieldFilter.Parse(condition).Matches(Encoding.UTF8.GetBytes($$"""{"a":"{{field}}"}""")));
 }
