@@ -46,13 +46,16 @@ internal sealed class ProtoDecoder(ProtoFile file, bool withDefaults, Utf8JsonWr
         json.WriteEndObject();
     }
 
-    private static IEnumerable<int> NumbersWithDefault(ProtoMessage type) =>
-        type
-            .Fields.Values.Where(static each => each is { OmitsDefault: true, IsRepeated: false })
-            .Select(static each => each.Proto.Number);
-
     private static string TextOf(ProtoField field, WireValue value) =>
         field.IsNumeric ? ProtoScalars.Format(field, value.Bits) : Encoding.UTF8.GetString(value.Bytes.Span);
+
+    private IEnumerable<int> NumbersWithDefault(ProtoMessage type)
+    {
+        budget.Spend(type.Fields.Count);
+        return type
+            .Fields.Values.Where(static each => each is { OmitsDefault: true, IsRepeated: false })
+            .Select(static each => each.Proto.Number);
+    }
 
     /// <summary>Writes an array of unsigned integers and Base64 strings, because the type is unknown.</summary>
     private void WriteUnknown(int number, IEnumerable<(WireType Type, WireValue Value)> values)
