@@ -4,8 +4,8 @@ namespace RaftLog.Server.Configuration;
 
 /// <summary>A section of Kafka's config names with their values, such as <c>topicDefaults</c>.</summary>
 /// <remarks>
-/// <see cref="IKafkaConfigRules"/> validates names and values. This class converts values with units to Kafka's plain
-/// numbers.
+/// <see cref="IKafkaConfigRules"/> validates names and values. Binding converts values with units to Kafka's plain
+/// numbers. Values that code sets keep their units until <c>EffectiveBrokerConfigs</c> reads them.
 /// </remarks>
 /// <param name="name">The section name.</param>
 /// <param name="kind">The term for the section's configs in messages, such as <c>topic config</c>.</param>
@@ -67,7 +67,6 @@ internal sealed class KafkaConfigsKey(
     {
         foreach (var (config, value) in get(owner))
         {
-            // Options from code still have their units.
             if (ProblemWith(config, Units.WithoutUnit(config, value)) is { } problem)
                 errors.Add(Join(path, config), problem);
         }
