@@ -74,7 +74,7 @@ internal static class ConsumerLags
         : lags.Any(static each => each.RetentionUsed is null) || !lags.Any() ? null
         : 0;
 
-    /// <summary>Returns a warning for the partition that is nearest to losing unread records, if it is near.</summary>
+    /// <summary>Returns a warning for the partition whose unread records are nearest to its retention limit.</summary>
     internal static string? RetentionWarning(this IEnumerable<ConsumerLag> lags, string group)
     {
         if (
