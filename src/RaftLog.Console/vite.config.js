@@ -29,5 +29,6 @@ export default defineConfig({
         modulePreload: { polyfill: false },
         license: { fileName: licenses },
     },
+    test: { environment: 'happy-dom', unstubGlobals: true },
     server: { proxy: { '/api': process.env.RAFTLOG_ADMIN ?? 'http://localhost:9644' } },
 });

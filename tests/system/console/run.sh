@@ -33,6 +33,7 @@ is_current() {
 check "the packages of the sources install" install "$sources"
 check "the packages of the tests install" install "$here"
 check "types and format" npm --prefix "$sources" run --silent check
+check "the unit tests" npm --prefix "$sources" run --silent test
 check "the built files are those of the sources" is_current
 include acceptance.js node "$here/acceptance.js" "$broker"
 include management.js node "$here/management.js" "$broker"
