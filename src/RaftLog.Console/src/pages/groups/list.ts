@@ -71,8 +71,10 @@ export function groupTable(groups: readonly GroupSummary[], topic = ''): Table<G
     };
 }
 
-export function summaryStatus({ state, isNearRetention }: GroupSummary) {
-    return isNearRetention ? status('bad', 'Near retention') : groupStatus(state);
+/** A share group's `isNearRetention` does not imply deletion: that depends on the topic's `share.retention.policy`. */
+export function summaryStatus({ type, state, isNearRetention }: GroupSummary) {
+    if (!isNearRetention) return groupStatus(state);
+    return type === 'share' ? status('warn', 'Old unfinished records') : status('bad', 'Near retention');
 }
 
 export function groupStatus(state: string) {
