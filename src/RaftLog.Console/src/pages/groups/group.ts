@@ -98,16 +98,17 @@ export class GroupPage extends Page {
         ];
     }
 
-    private changeButtons({ id, positions, deadLetters }: Group) {
+    private changeButtons(group: Group) {
+        const { id, positions, deadLetters } = group;
         const topics = [...new Set(positions.map((position) => position.topic))];
         const offsetButtons = [
             this.#actions.button('Reset offsets', () => new ResetOffsetsDialog(id, topics)),
-            this.#actions.button('Delete offsets', () => new DeleteOffsetsDialog(id, topics)),
+            this.#actions.button('Delete offsets', () => new DeleteOffsetsDialog(group, topics)),
         ];
         return [
             deadLetters ? this.#actions.button('Redrive', () => new RedriveDialog(id)) : nothing,
             topics.length > 0 ? offsetButtons : nothing,
-            this.#actions.button('Delete', () => deleteGroupDialog(id), [this.section.toLowerCase()]),
+            this.#actions.button('Delete', () => deleteGroupDialog(group), [this.section.toLowerCase()]),
         ];
     }
 }
