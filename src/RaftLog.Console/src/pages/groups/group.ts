@@ -102,7 +102,7 @@ export class GroupPage extends Page {
         const { id, positions, deadLetters } = group;
         const topics = [...new Set(positions.map((position) => position.topic))];
         const offsetButtons = [
-            this.#actions.button('Reset offsets', () => new ResetOffsetsDialog(id, topics)),
+            this.#actions.button('Reset offsets', () => new ResetOffsetsDialog(group, topics)),
             this.#actions.button('Delete offsets', () => new DeleteOffsetsDialog(group, topics)),
         ];
         return [

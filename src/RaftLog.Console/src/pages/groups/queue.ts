@@ -65,5 +65,5 @@ export function queueSummary(group: Group) {
 }
 
 export function queuePartitions(group: Group) {
-    return card('Partitions', pagedTable(partitions, group.positions, group), 'totals since the last leader change');
+    return card('Partitions', pagedTable(partitions, group.positions, group), 'redelivered and dead-lettered since the last leader change');
 }

@@ -1,7 +1,7 @@
 import { html, nothing } from 'lit';
 import { customElement } from 'lit/decorators.js';
 import { post, type Problem } from '../../api/client';
-import type { OffsetReset } from '../../api/shapes';
+import type { Group, OffsetReset } from '../../api/shapes';
 import { notice, options, type Options } from '../../parts/blocks';
 import { whole } from '../../parts/completeness';
 import { field } from '../../parts/dialog';
@@ -34,14 +34,14 @@ export class ResetOffsetsDialog extends PreviewDialog<OffsetReset> {
     protected override readonly submitLabel = 'Reset';
 
     constructor(
-        private readonly group: string,
+        private readonly group: Group,
         private readonly topics: readonly string[],
     ) {
         super();
     }
 
     protected override get heading(): string {
-        return `Reset the offsets of ${this.group}`;
+        return `Reset the offsets of ${this.group.id}`;
     }
 
     protected override get isReady(): boolean {
@@ -67,7 +67,7 @@ export class ResetOffsetsDialog extends PreviewDialog<OffsetReset> {
                 ${field('To', html`<select name="to">${options(targets)}</select>`)}
                 ${this.valueField()}
             </div>
-            <p role="status">${reset ? effectOf(reset) : nothing}</p>
+            <p role="status">${reset ? effectOf(reset, this.group) : nothing}</p>
             ${reset ? html`<div class="card preview">${table(changes, reset.partitions, whole)}</div>` : nothing}
             ${reset?.warning ? notice('warn', visible(reset.warning)) : nothing}
             ${reset?.obstacle ? notice('warn', visible(reset.obstacle)) : nothing}
@@ -83,7 +83,7 @@ export class ResetOffsetsDialog extends PreviewDialog<OffsetReset> {
             if (problem.status === 409) await this.restartPreview();
             throw problem;
         });
-        this.receipt = `The offsets were reset. ${effectOf(preview)}`;
+        this.receipt = `The offsets were reset. ${effectOf(preview, this.group)}`;
     }
 
     private valueField() {
@@ -105,19 +105,19 @@ export class ResetOffsetsDialog extends PreviewDialog<OffsetReset> {
     }
 
     protected override send(request: object): Promise<OffsetReset> {
-        return post(`groups/${encodeURIComponent(this.group)}/offsets`, request);
+        return post(`groups/${encodeURIComponent(this.group.id)}/offsets`, request);
     }
 }
 
-function effectOf({ partitions }: OffsetReset): string {
+function effectOf({ partitions }: OffsetReset, { type }: Group): string {
     const [skipped, repeated] = [sum(partitions, (one) => one.skipped), sum(partitions, (one) => one.repeated)];
-    // Without a committed offset, auto.offset.reset decides whether the group would have read these records.
+    // Without an offset, auto.offset.reset or share.auto.offset.reset decides whether the group would have read these records.
     const passed = sum(partitions, (one) => (one.before === null ? Number(BigInt(one.after) - BigInt(one.startOffset)) : 0));
     const bound = partitions.some((one) => one.isUpperBound) ? 'at most ' : '';
     const effects = [
         skipped && `${bound}${plural(skipped, 'record')} will be skipped`,
         repeated && `${bound}${plural(repeated, 'record')} will be read again`,
-        passed && `${plural(passed, 'record')} will not be read in partitions without a committed offset`,
+        passed && `${plural(passed, 'record')} will not be read in partitions without a ${type === 'share' ? 'start' : 'committed'} offset`,
     ];
     const text = effects.filter(Boolean).join(', and ') || 'No records will be skipped or read again';
     return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
