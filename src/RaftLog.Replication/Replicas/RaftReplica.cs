@@ -375,10 +375,10 @@ internal sealed partial class RaftReplica : ILogAppender, IRepairActions, ILogOb
                 if (Log.TakeDueState() is { } state)
                     SaveState(state);
                 _hardState.SaveChangedFlags();
-                _quiescence.RoundEnded(Log.Health);
                 Repair.RoundEnded();
                 if (Corruption.RoundEnded() is { } corruption)
                     StopAndRefill(corruption);
+                _quiescence.RoundEnded(Log.Health);
             }
 
             if (!Log.IsStopped)

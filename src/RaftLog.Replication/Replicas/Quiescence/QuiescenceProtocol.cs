@@ -6,8 +6,9 @@ namespace RaftLog.Replication.Replicas.Quiescence;
 
 /// <summary>
 /// Quiesces and wakes a group (ADR 0010). The leader sends an offer, the followers quiesce and confirm, and then the
-/// leader quiesces. Any input to the core wakes the replica. At the end of that pump round the replica notifies the
-/// <c>PeerLivenessMonitor</c>, and a follower also notifies its leader. Used only on the pump.
+/// leader quiesces. Any input to the core wakes the replica, and so does pending work outside the core. At the end of
+/// that pump round the replica notifies the <c>PeerLivenessMonitor</c>, and a follower also notifies its leader. Used
+/// only on the pump.
 /// </summary>
 /// <param name="node">The Raft core.</param>
 /// <param name="pump">Receives the wake-ups from <paramref name="liveness"/>.</param>
@@ -64,11 +65,23 @@ internal sealed class QuiescenceProtocol(
             transport.SendQuiesce(follower, QuiesceStep.Offer, point);
     }
 
-    /// <summary>Notifies the <c>PeerLivenessMonitor</c> and the leader if the replica woke or stopped.</summary>
+    /// <summary>
+    /// Wakes a replica that has pending work. Notifies the <c>PeerLivenessMonitor</c> and the leader if the replica woke
+    /// or stopped.
+    /// </summary>
     internal void RoundEnded(ReplicaHealth health)
     {
-        if (_period is not { } period || (node.IsQuiesced && health < ReplicaHealth.Failed))
+        if (_period is not { } period)
             return;
+        if (node.IsQuiesced && health < ReplicaHealth.Failed)
+        {
+            if (isIdle())
+                return;
+
+            // Pending work needs ticks, even if it has not reached the core, like a batch that waits for memory.
+            node.Wake();
+        }
+
         _period = null;
         offer.Woke();
         liveness.Forget(id);

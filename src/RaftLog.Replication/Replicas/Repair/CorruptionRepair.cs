@@ -93,11 +93,8 @@ internal sealed class CorruptionRepair(
     /// <summary>Records corruption that only a full refill can repair.</summary>
     internal void RequireRefill(LogCorruption corruption)
     {
-        if (closed.IsClosed)
-            return;
-        _corruption ??= corruption;
-        if (!MayQuiesce)
-            node.Wake();
+        if (!closed.IsClosed)
+            _corruption ??= corruption;
     }
 
     /// <summary>Called on each tick while the group is awake.</summary>

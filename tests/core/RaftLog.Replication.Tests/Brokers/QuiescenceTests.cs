@@ -34,6 +34,27 @@ public sealed class QuiescenceTests
     }
 
     [Fact]
+    public void A_batch_that_waits_for_another_groups_backlog_wakes_its_group_and_is_appended_later()
+    {
+        using var cluster = Quiesced(partitions: 4, new ReplicationOptions { UncommittedBytesTotalMax = 10_000 });
+        var leader = cluster.Leader(0)!;
+        var idle = Partitions(4).Last(p => cluster.Leader(p) == leader);
+        var responses = new RecordingProduceObserver();
+        leader.Flushes = false;
+        leader.Partition(0).Produce(cluster.Batch(valueBytes: 30_000), AckLevel.Quorum, responses, 0);
+        cluster.Run(100);
+        leader.Partition(idle).Produce(cluster.Batch(valueBytes: 30_000), AckLevel.Quorum, responses, 1);
+        cluster.Run(100);
+        Assert.False(responses.Has(1));
+
+        leader.Flushes = true;
+        cluster.RunUntil(() => responses.Has(1), 500, "a response");
+
+        Assert.Equal((ProduceStatus.Ok, 0), (responses[1].Status, responses[1].BaseOffset.Value));
+        AssertQuiescesAgain(cluster, 4);
+    }
+
+    [Fact]
     public async Task A_confirmed_read_of_a_quiesced_group_gets_responses_from_a_quorum()
     {
         using var cluster = Quiesced();
@@ -350,9 +371,9 @@ public sealed class QuiescenceTests
 
     private static IEnumerable<int> Partitions(int count) => Enumerable.Range(0, count);
 
-    private static ReplicationTestCluster Quiesced(int partitions = 1)
+    private static ReplicationTestCluster Quiesced(int partitions = 1, ReplicationOptions? options = null)
     {
-        var cluster = new ReplicationTestCluster();
+        var cluster = new ReplicationTestCluster(options: options);
         cluster.Run(300);
         foreach (var p in Partitions(partitions))
             cluster.Open(p);
