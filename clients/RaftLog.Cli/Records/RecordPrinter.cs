@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using RaftLog.Cli.Schemas;
+using RaftLog.Schemas;
 
 namespace RaftLog.Cli.Records;
 
@@ -40,7 +41,7 @@ internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Re
         var record = decoded.ApplyTo(stored);
         if (pattern is not null && !Matches(pattern, record.Key) && !Matches(pattern, record.Value))
             return;
-        if (Where?.Matches(record.Value) == false)
+        if (Where?.Matches(record.Value, decoded.Value?.Type == ParsedSchema.ProtobufType) == false)
             return;
         _printed++;
         if (!run.Output.IsHumanReadable)

@@ -52,14 +52,15 @@ internal sealed partial class FieldFilter
             : new(text[..at].Trim(), comparison, text[(at + comparison.Text.Length)..].Trim());
     }
 
-    internal bool Matches(ReadOnlySpan<byte> value)
+    /// <param name="isProtobuf">True if the JSON has <c>itemName</c> for a field <c>item_name</c>.</param>
+    internal bool Matches(ReadOnlySpan<byte> value, bool isProtobuf = false)
     {
         var json = value.StartsWith(Encoding.UTF8.Preamble) ? value[Encoding.UTF8.Preamble.Length..] : value;
         if (json.TrimStart(" \t\r\n"u8) is not [(byte)'{' or (byte)'[', ..])
             return false;
         try
         {
-            return Matches(JsonElement.Parse(json), _path);
+            return Matches(JsonElement.Parse(json), _path, isProtobuf);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
@@ -87,6 +88,14 @@ internal sealed partial class FieldFilter
         : path.StartsWith(name + ".", StringComparison.Ordinal) ? path[(name.Length + 1)..]
         : null;
 
+    /// <summary>Like <see cref="After"/>, for a path that starts with a field's name in a <c>.proto</c> file.</summary>
+    private static string? AfterProtoName(string path, string jsonName) =>
+        path.Split('.', 2) is [var name, .. var rest]
+        && name.Contains('_')
+        && name.Replace("_", "").Equals(jsonName, StringComparison.OrdinalIgnoreCase)
+            ? rest.FirstOrDefault("")
+            : null;
+
     /// <summary>Returns null unless both texts are numbers.</summary>
     private static int? CompareNumbers(string? left, string right) =>
         CompareAs<decimal>(left, right) ?? CompareAs<double>(left, right);
@@ -100,16 +109,19 @@ internal sealed partial class FieldFilter
             ? a.CompareTo(b)
             : null;
 
-    private bool Matches(JsonElement element, string path) =>
+    private bool Matches(JsonElement element, string path, bool isProtobuf) =>
         element.ValueKind switch
         {
             JsonValueKind.Object => element
                 .EnumerateObject()
-                .Any(field => After(path, field.Name) is { } rest && Matches(field.Value, rest)),
+                .Any(field =>
+                    (After(path, field.Name) ?? (isProtobuf ? AfterProtoName(path, field.Name) : null)) is { } rest
+                    && Matches(field.Value, rest, isProtobuf)
+                ),
             JsonValueKind.Array => element
                 .EnumerateArray()
                 .Index()
-                .Any(each => Matches(each.Item, After(path, $"{each.Index}") ?? path)),
+                .Any(each => Matches(each.Item, After(path, $"{each.Index}") ?? path, isProtobuf)),
             _ => path.Length == 0
                 && (Compare(element) is { } order ? _operator.Accepts(order) : _operator.Text == "!="),
         };

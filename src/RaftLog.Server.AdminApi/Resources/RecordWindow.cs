@@ -4,6 +4,7 @@ using RaftLog.Admin.Models;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
+using RaftLog.Schemas;
 
 namespace RaftLog.Server.AdminApi.Resources;
 
@@ -92,11 +93,12 @@ internal sealed class RecordWindow(RecordQuery query, TypedRecordDecoder? decode
         {
             foreach (var (offset, data, idHeader, isKey) in CopyTypedData(batch.Span, decompressedBytesMax))
             {
-                var json = (await decoder.DecodeAsync(data, idHeader, isKey))?.Json ?? [];
+                var typed = await decoder.DecodeAsync(data, idHeader, isKey);
+                var json = typed?.Json ?? [];
                 Bytes += json.Length;
                 if (query.Search?.IsIn(json) == true)
                     decoded.Search.Add(offset);
-                if (!isKey && query.Where?.Matches(json) == true)
+                if (!isKey && query.Where?.Matches(json, typed?.Type == ParsedSchema.ProtobufType) == true)
                     decoded.Where.Add(offset);
             }
         }

@@ -89,18 +89,20 @@ public class SameFigureTests(LiveCluster live)
     [InlineData("paid=false")]
     [InlineData("count<1")]
     [InlineData("state=NEW")]
+    [InlineData("line_count=0")]
+    [InlineData("lineCount=0")]
     public async Task A_filter_finds_the_values_that_Protobuf_omits(string condition)
     {
         var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Orders);
         scene.Shell.Write(
             "order.proto",
-            "syntax = 'proto3'; message Order { bool paid = 1; int32 count = 2; State state = 3; } enum State { NEW = 0; DONE = 1; }"
+            "syntax = 'proto3'; message Order { bool paid = 1; int32 count = 2; State state = 3; int32 line_count = 4; } enum State { NEW = 0; DONE = 1; }"
         );
         await scene.DoAsync("schema register orders-value order.proto");
         await scene.DoAsync(
             "produce orders --subject orders-value",
-            "{\"paid\":true,\"count\":2,\"state\":\"DONE\"}\n{}"
+            "{\"paid\":true,\"count\":2,\"state\":\"DONE\",\"line_count\":1}\n{}"
         );
 
         await AssertFoundAsync(scene, $"--where {condition}", $"where={condition}", "1");
