@@ -10,6 +10,12 @@ internal readonly record struct OutgoingRecord(byte[]? Key, byte[]? Value)
     /// <summary>The 1-based input line number, or null if the record did not come from a line.</summary>
     internal long? Line { get; init; }
 
+    /// <summary>The JSON that <c>consume</c> exported beside the stored key, if the key has a schema.</summary>
+    internal byte[]? DecodedKey { get; init; }
+
+    /// <summary>The JSON that <c>consume</c> exported beside the stored value, if the value has a schema.</summary>
+    internal byte[]? DecodedValue { get; init; }
+
     internal int? Partition { get; init; }
 
     internal DateTimeOffset? Timestamp { get; init; }

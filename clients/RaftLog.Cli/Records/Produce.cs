@@ -125,8 +125,8 @@ internal sealed class Produce : Verb
                 .Select(each =>
                     each with
                     {
-                        Key = encodeKey(each.Key, each.Line),
-                        Value = encodeValue(each.Value, each.Line),
+                        Key = encodeKey(each.Key, each.DecodedKey, each.Line),
+                        Value = encodeValue(each.Value, each.DecodedValue, each.Line),
                     }
                 );
     }

@@ -100,6 +100,8 @@ internal static class RecordJson
             throw new FormatException("The value field is missing. For a tombstone, set it to null.");
         return new OutgoingRecord(BytesOf(record, "key"), BytesOf(record, "value"))
         {
+            DecodedKey = DecodedOf(record, "key"),
+            DecodedValue = DecodedOf(record, "value"),
             Partition =
                 Find(record, "partition") is not { } partition ? null
                 : partition.ValueKind == JsonValueKind.Number && partition.TryGetInt32(out var number) && number >= 0
@@ -112,6 +114,9 @@ internal static class RecordJson
 
     private static JsonElement? Find(JsonElement owner, string name) =>
         owner.TryGetProperty(name, out var found) && found.ValueKind != JsonValueKind.Null ? found : null;
+
+    private static byte[]? DecodedOf(JsonElement record, string name) =>
+        record.TryGetProperty(name + "Decoded", out var json) ? JsonMarshal.GetRawUtf8Value(json).ToArray() : null;
 
     private static byte[]? BytesOf(JsonElement owner, string name) =>
         (Find(owner, name), Find(owner, name + Base64)) switch

@@ -39,13 +39,18 @@ internal sealed class EncodingOptions
         );
     }
 
-    /// <summary>Returns a function that encodes the key or value of an input line. It passes null through.</summary>
-    internal async Task<Func<byte[]?, long?, byte[]?>> CreateEncoderAsync(Invocation run)
+    /// <summary>Returns the bytes to write for the key or value of an input line. It passes null through.</summary>
+    /// <param name="given">The key or value.</param>
+    /// <param name="decoded">Its decoded form, which only an exported record has.</param>
+    /// <param name="line">The line number, for errors.</param>
+    internal delegate byte[]? Encoder(byte[]? given, byte[]? decoded, long? line);
+
+    internal async Task<Encoder> CreateEncoderAsync(Invocation run)
     {
         if (run.Get(_subject) is not { } subject)
             return run.Has(_version) || run.Has(_message)
                 ? throw run.UsageError($"{_version.Name} and {_message.Name} require {_subject.Name}.")
-                : static (bytes, _) => bytes;
+                : CreatePassThrough(run);
         using var registry = await Registry.OpenAsync(run);
         var encode = await new RecordTranscoder(registry.TryGetAsync).CreateEncoderAsync(
             subject,
@@ -56,11 +61,11 @@ internal sealed class EncodingOptions
                 404,
                 $"There is no {(run.Has(_version) ? $"version {run.Get(_version)} of " : "")}subject {subject}."
             );
-        return (json, line) =>
+        return (given, decoded, line) =>
         {
             try
             {
-                return json is null ? null : encode(json);
+                return given is null ? null : encode(decoded ?? given);
             }
             catch (SchemaException e)
             {
@@ -71,6 +76,20 @@ internal sealed class EncodingOptions
                     "Fix the input and resume from there. To see the schema: raftlog schema get SUBJECT"
                 );
             }
+        };
+    }
+
+    private Encoder CreatePassThrough(Invocation run)
+    {
+        var hasNoted = false;
+        return (given, decoded, _) =>
+        {
+            if (decoded is not null && !hasNoted)
+                run.Terminal.WriteInfo(
+                    $"Writing each {_part}'s stored bytes. To write an edited {_part}Decoded instead, pass {_subject.Name}."
+                );
+            hasNoted |= decoded is not null;
+            return given;
         };
     }
 }

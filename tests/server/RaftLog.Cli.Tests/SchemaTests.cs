@@ -46,6 +46,26 @@ public class SchemaTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task An_edited_export_is_encoded_with_a_subject_and_noted_without_one()
+    {
+        var scene = new CliScenario(live);
+        await scene.CreateAsync(scene.Orders);
+        await RegisterOrderAsync(scene);
+        await scene.DoAsync("produce orders --subject orders-value", """{"id":1}""");
+        var exported = await scene.DoAsync("consume orders --until end -o jsonl");
+        var edited = exported.Out.Replace("""{"id":1}""", """{"id":2}""", StringComparison.Ordinal);
+
+        await scene.DoAsync("produce orders -f json --subject orders-value", edited);
+        var unchanged = await scene.DoAsync("produce orders -f json", edited);
+
+        Assert.Contains("edited valueDecoded instead, pass --subject", unchanged.Error, StringComparison.Ordinal);
+        Assert.Equal(
+            ["""{"id":1}""", """{"id":2}""", """{"id":1}"""],
+            (await scene.DoAsync("consume orders --until end")).Lines
+        );
+    }
+
+    [Fact]
     public async Task Check_distinguishes_incompatible_from_invalid()
     {
         var scene = new CliScenario(live);
