@@ -58,7 +58,7 @@ internal sealed class AclCheck : Verb
             throw new CliException(
                 ExitCode.Failed,
                 $"The ACLs deny {DisplayFormat.Count(denied, "operation")}.",
-                "A deny ACL wins over every allow ACL, and an operation without an ACL is denied.",
+                "A deny ACL wins over every allow ACL, and an operation without an ACL is denied. Super users, such as security.administrator, are exempt.",
                 "To add ACLs: raftlog acl add --help"
             );
 
