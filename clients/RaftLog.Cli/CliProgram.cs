@@ -80,7 +80,8 @@ internal static class CliProgram
         }
         catch (OperationCanceledException) when (run.Token.IsCancellationRequested)
         {
-            const string Advice = "The cluster may still have applied the request, so check before you retry.";
+            const string Advice =
+                "If the command changes something, it may still have done so; check before you retry.";
             return run.IsInterrupted
                 ? new CliException(
                     ExitCode.Interrupted,
@@ -92,7 +93,7 @@ internal static class CliProgram
                     ExitCode.TimedOut,
                     $"{CliRootCommand.PathOf(verb)} did not finish.",
                     "The --timeout expired.",
-                    $"Increase --timeout. {Advice}"
+                    $"{Advice} Increase --timeout, or look for the cause: raftlog cluster health"
                 );
         }
         catch (Exception e) when (!Printer.IsBrokenPipe(e))

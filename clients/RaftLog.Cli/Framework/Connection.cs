@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Client.Connections;
 using RaftLog.Client.Connections.Security;
 
 namespace RaftLog.Cli;
@@ -61,9 +62,11 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         {
             var what =
                 $"Cannot {(failure.ExitCode == ExitCode.NotAuthorized ? "authenticate to" : "reach")} {settings.BootstrapServers}.";
-            var advice = e is { ErrorCode: ErrorCode.NetworkException, Problem.Remedy: null }
-                ? "Check --bootstrap-servers, and that a broker is running at that address. To start one on this machine: raftlog dev"
-                : failure.Advice;
+            var advice =
+                e is not { ErrorCode: ErrorCode.NetworkException, Problem.Remedy: null } ? failure.Advice
+                : e.Message.Contains(BrokerConnection.NoResponseAfterConnect, StringComparison.Ordinal)
+                    ? "Check that this is a broker's Kafka port. A starting broker responds only once its cluster has formed; its log says what it waits for."
+                : "Check --bootstrap-servers, and that a broker is running at that address. To start one on this machine: raftlog dev";
             throw new CliException(failure.ExitCode, what, failure.Reason, advice) { Code = failure.Code };
         }
     }

@@ -105,7 +105,12 @@ public class UseTests(LiveCluster live)
         silent.Start();
         var (shell, line) = (live.WithoutBroker(), $"topic list -b {silent.LocalEndpoint}");
 
-        (await shell.RunAsync($"{line} --timeout 1ms")).Fails(ExitCode.TimedOut, "--timeout");
+        (await shell.RunAsync($"{line} --timeout 1ms")).Fails(ExitCode.TimedOut, "--timeout", "raftlog cluster health");
+        Assert.Contains(
+            "once its cluster has formed",
+            (await shell.RunAsync($"{line} -X socket.connection.setup.timeout.ms=500 -X request.timeout.ms=500")).Error,
+            StringComparison.Ordinal
+        );
         Assert.Empty((await shell.Start(line).InterruptAsync()).Expect(ExitCode.Interrupted).Error);
     }
 
