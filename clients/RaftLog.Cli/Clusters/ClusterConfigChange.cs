@@ -32,7 +32,9 @@ internal abstract class ClusterConfigChange(string name, string description, par
                     ExitCode.UsageError,
                     "Nothing was changed.",
                     $"{config} is static, so it cannot change at run time.",
-                    "Change the brokers' configuration file, and restart them one at a time."
+                    DynamicSynonymOf(config) is { } dynamic
+                        ? $"Use {dynamic} instead."
+                        : "Change the brokers' configuration file, and restart them one at a time."
                 );
             run.Terminal.WriteInfo(
                 configs[config]
@@ -70,6 +72,15 @@ internal abstract class ClusterConfigChange(string name, string description, par
 
     /// <summary>Returns the new values by name. Null removes the dynamic value.</summary>
     protected abstract Dictionary<string, string?> ChangesOf(Invocation run);
+
+    /// <summary>Returns, for example, <c>log.retention.ms</c> for <c>log.retention.hours</c>.</summary>
+    private static string? DynamicSynonymOf(string config) =>
+        Configs
+            .TopicConfigs.Registry.Definitions.Where(each =>
+                each.Synonyms.Skip(1).Any(other => other.BrokerName == config)
+            )
+            .Select(static each => each.Synonyms[0].BrokerName)
+            .FirstOrDefault();
 
     private static async Task AlterAsync(Invocation run, int? broker, Dictionary<string, string?> changes)
     {

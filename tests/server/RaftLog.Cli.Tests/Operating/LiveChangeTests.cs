@@ -25,6 +25,7 @@ public class LiveChangeTests(LiveCluster live)
     [Theory]
     [InlineData("cluster config set retention.ms=1d", 5, "Did you mean log.retention.ms?")]
     [InlineData("cluster config set node.id=9", 2, "is static")]
+    [InlineData("cluster config set log.retention.hours=2", 2, "Use log.retention.ms instead.")]
     [InlineData("cluster config set log.retention.ms=99d", 2, "may permanently delete records")]
     [InlineData("cluster config set max.connections=many", 1, "raftlog cluster config get")]
     [InlineData("partition reassign a/0 --to 1,1", 2, "distinct broker ids")]
