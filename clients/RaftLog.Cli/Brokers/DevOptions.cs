@@ -39,10 +39,12 @@ internal sealed record DevOptions(int Nodes, DevPorts Ports, DevPorts AdminPorts
             throw run.UsageError(
                 $"--set cannot override the {section} section of a development broker. For a fully configurable broker, use: raftlog broker run"
             );
-        return
-        [
-            .. Enumerable.Range(1, Nodes).Select(node => ConfigSources.EnsureValid(run, Parse(node, settings)).Options),
-        ];
+        var brokers = Enumerable
+            .Range(1, Nodes)
+            .Select(node => ConfigSources.EnsureValid(run, Parse(node, settings)))
+            .ToList();
+        run.Terminal.WriteLines(brokers[0].Warnings.Select(static warning => $"Warning: {warning}"));
+        return brokers.ConvertAll(static broker => broker.Options);
     }
 
     internal BrokerConfiguration Parse(int node, string[] settings) =>

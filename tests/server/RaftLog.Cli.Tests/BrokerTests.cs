@@ -121,6 +121,24 @@ public partial class BrokerTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Dev_warns_only_of_settings_that_have_no_effect()
+    {
+        const string Administrator = "--set security.administrator.name=a --set security.administrator.password=b";
+        var shell = live.WithoutBroker();
+
+        Assert.DoesNotContain(
+            "Warning",
+            (await shell.DoAsync("dev --dry-run --nodes 3")).Error,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "security.administrator has no effect",
+            (await shell.DoAsync($"dev --dry-run {Administrator}")).Error,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task Run_has_the_ready_line_and_the_exit_codes_of_the_broker()
     {
         var scene = new CliScenario(live);
