@@ -50,8 +50,9 @@ internal sealed class ConfigErrors : IYamlErrors
             )
         );
 
-    /// <summary>False if this key already has an error. Cross-key checks should then skip it.</summary>
-    public bool IsValid(string path) => !_errors.Any(e => e.Error.Path == path);
+    /// <summary>False if this key or its section already has an error. Cross-key checks should then skip it.</summary>
+    public bool IsValid(string path) =>
+        !_errors.Any(e => e.Error.Path == path || path.StartsWith(e.Error.Path + ".", StringComparison.Ordinal));
 
     public bool MayBeSecret(string path) => SecretKeys.Contains(path);
 

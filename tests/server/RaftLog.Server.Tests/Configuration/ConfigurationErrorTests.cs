@@ -220,6 +220,13 @@ public class ConfigurationErrorTests
                 ["broker.yaml:4:16: cluster.seeds.1.address: localhost:1 is already the address of cluster.seeds.0"]
             },
             {
+                "cluster:\n  seeds: [localhost:9191, localhost:9192]",
+                [
+                    "broker.yaml:2:11: cluster.seeds.0: expected a seed such as { id: 1, address: node1:9093 }, found a value",
+                    "broker.yaml:2:27: cluster.seeds.1: expected a seed such as { id: 1, address: node1:9093 }, found a value",
+                ]
+            },
+            {
                 "cluster:\n  seeds: 1@localhost:9092,2@localhost:9094",
                 ["broker.yaml:1:1: cluster.listener.port: port 9092 is already taken by listeners.0"]
             },
