@@ -12,7 +12,7 @@ namespace RaftLog.Admin.Models;
 /// <param name="Missing">The data missing from this response.</param>
 /// <param name="LagRange">The bounds of the total lag; null if the group has no partition.</param>
 /// <param name="LagMs">The bounds of the oldest unread record's age.</param>
-/// <param name="Warnings">A warning if retention will soon delete unread records.</param>
+/// <param name="Warnings">A warning if unread records are close to the retention limit.</param>
 /// <param name="DeadLetters">Only for a share group that has a dead-letter topic.</param>
 internal sealed record GroupDetail(
     string Id,

@@ -34,7 +34,7 @@ internal static class OffsetResetter
         var obstacle =
             group.Members.Count == 0
                 ? null
-                : $"Group '{request.Name}' has {(group.Members.Count == 1 ? "a member" : $"{group.Members.Count} members")}, whose commits would overwrite the reset. Stop its consumers first.";
+                : $"Group '{request.Name}' has {(group.Members.Count == 1 ? "a member" : $"{group.Members.Count} members")}, so its offsets cannot be reset. Stop its consumers first.";
         if (reset.DryRun)
             return new MoveEffect(IsApplied: false, obstacle, effects, warning);
         if (obstacle is not null)
