@@ -23,7 +23,7 @@ internal sealed class ConfigCheck : Verb
             run.Output.AddWithMessage(RowOf("error", error), error.ToString());
         if (!configuration.IsValid)
             throw ConfigSources.InvalidConfigError(configuration, areShown: run.Output.IsHumanReadable);
-        foreach (var warning in configuration.Warnings.Concat(BrokerOptionsChecks.WarningsOf(configuration.Options)))
+        foreach (var warning in configuration.AllWarnings())
             run.Output.AddWithMessage(RowOf("warning", new ConfigError(null, "", warning)), $"warning: {warning}");
         run.Terminal.WriteInfo(
             sources.FileOf(run) is { } file

@@ -43,7 +43,7 @@ internal sealed record DevOptions(int Nodes, DevPorts Ports, DevPorts AdminPorts
             .Range(1, Nodes)
             .Select(node => ConfigSources.EnsureValid(run, Parse(node, settings)))
             .ToList();
-        run.Terminal.WriteLines(brokers[0].Warnings.Select(static warning => $"Warning: {warning}"));
+        run.Terminal.WriteLines(brokers[0].AllWarnings().Select(static warning => $"Warning: {warning}"));
         return brokers.ConvertAll(static broker => broker.Options);
     }
 
