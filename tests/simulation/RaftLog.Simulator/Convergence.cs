@@ -44,6 +44,10 @@ internal sealed class Convergence(
             // A removed voter can still be elected. It commits its own removal and then steps down.
             if (!configuration.IsVoter(leader.Member) || led.Log.Health != ReplicaHealth.Healthy)
                 return $"{groups[group]} is led by {leader.Id}, which has to hand over";
+
+            // A broker sees freed space only at its next measurement, and tries to hand over until then.
+            if (leader.Host is { AcceptsProduces: false })
+                return $"{groups[group]} is led by {leader.Id}, which counts its disk as full";
             var sound = configuration.Voters.Count(voter =>
                 !voter.IsWitness && (!lost.IsLost(group, voter) || lost.IsDecayed(group, voter))
             );

@@ -102,6 +102,8 @@ internal static class RegressionSeeds
         (5397180369000018, 20_000),
         // A power cut loses a trim that the leader has announced to a full follower.
         (8318805647000395, 20_000),
+        // A leader counts its healed disk as full, and the cluster converges between two attempts to hand over.
+        (9031400945000069, 20_000),
     ];
 
     /// <summary>Seeds whose two runs once differed.</summary>
