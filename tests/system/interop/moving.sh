@@ -105,10 +105,10 @@ kill_brokers() {
   soon is_caught_up
 }
 
-# Kafka's throttled responses list no partitions.
+# Kafka's throttled responses list no partitions. It admits 2 MB about every 17 s, so this copy needs 50 s.
 copies_under_a_quota() {
   raftlog quota set --client-id raftlog-mirror consumer_byte_rate=200KiB --profile old && raftlog topic create throttled --profile old &&
-    head -c 4500000 /dev/urandom | base64 -w 10000 | kcat -P -b "$old" -t throttled -X batch.size=50000 && soon is_equal throttled &&
+    head -c 4500000 /dev/urandom | base64 -w 10000 | kcat -P -b "$old" -t throttled -X batch.size=50000 && within 120 is_equal throttled &&
     ! grep UNKNOWN_SERVER_ERROR broker-?.log && raftlog quota unset --client-id raftlog-mirror consumer_byte_rate --profile old
 }
 
