@@ -103,6 +103,14 @@ cat >"$work/a-folder/nuget.config" <<END
 END
 for package in $packages; do program "$package" a-folder "$(reference "$package" "$version")"; done
 
+publishes_no_data() {
+  local folder=$work/a-folder/RaftLog.Broker.Hosting
+  sed -i 's/"Microsoft.NET.Sdk"/"Microsoft.NET.Sdk.Worker"/' "$folder/Program.csproj" && echo '{}' >"$folder/appsettings.json" &&
+    dotnet publish "$folder" -v q -o "$work/published" &&
+    [ -f "$folder/data/meta.json" ] && [ -f "$work/published/appsettings.json" ] && [ ! -e "$work/published/data" ]
+}
+check "a worker is published without its broker's data directory" publishes_no_data
+
 has_no_assembly_twice() { ! basename -a "$work"/installed/raftlog.*/*/lib/net11.0/*.dll | sort | uniq -d | grep .; }
 check "each assembly is in one package" has_no_assembly_twice
 
