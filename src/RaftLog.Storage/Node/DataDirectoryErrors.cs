@@ -8,6 +8,11 @@ namespace RaftLog.Storage.Node;
 /// </summary>
 internal static class DataDirectoryErrors
 {
+    /// <summary>The advice for a directory that cannot be repaired.</summary>
+    public const string ReplacementAdvice =
+        "In a cluster, move the data directory away and start with an empty one: the broker rejoins as a new node and is refilled from the "
+        + "other brokers. A single broker would start without its records, so keep its directory, and restore a backup if you have one.";
+
     public static DataDirectoryException InUse(string location) =>
         new(
             DataDirectoryProblem.InUse,
@@ -45,8 +50,8 @@ internal static class DataDirectoryErrors
     public static DataDirectoryException Corrupt(string location, string problem, Exception? cause = null) =>
         new(
             DataDirectoryProblem.Corrupt,
-            $"{location}/{DataDirectory.MetaPath} is corrupt: {problem}. Restore that file from a backup of the same broker. If there is none, "
-                + "move the directory away and start with an empty one: the broker then rejoins as a new node and is refilled from the other brokers.",
+            $"{location}/{DataDirectory.MetaPath} is corrupt: {problem}. Restore that file from a backup of the same broker, if you have one. "
+                + ReplacementAdvice,
             cause
         );
 

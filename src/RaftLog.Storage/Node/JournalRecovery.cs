@@ -57,7 +57,10 @@ internal sealed class JournalRecovery
         }
 
         if (owner != nodeUuid)
-            throw Corrupt(path, $"it belongs to node uuid {owner}, but this node is {nodeUuid}");
+            throw Corrupt(
+                path,
+                $"it belongs to node uuid {owner}, but this node is {nodeUuid}. If {DataDirectory.MetaPath} was overwritten, put the original back"
+            );
         return new JournalRecovery(path, content, headerCrc).Scan(generation);
     }
 
@@ -73,8 +76,7 @@ internal sealed class JournalRecovery
     public static StateJournalCorruptException Corrupt(string path, string problem) =>
         new(
             $"{path} is corrupt: {problem}. It stores this broker's Raft votes, and losing a vote can lose acknowledged records, so the "
-                + "broker does not start. Move the data directory away and start with an empty one: the broker rejoins as a new node and is "
-                + "refilled from the other brokers. Restoring an older copy of this file is not safe."
+                + $"broker does not start. Restoring an older copy of this file is not safe. {DataDirectoryErrors.ReplacementAdvice}"
         );
 
     private static byte[] Read(IDisk disk, string path) =>

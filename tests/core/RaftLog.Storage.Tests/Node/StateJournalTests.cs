@@ -135,6 +135,7 @@ public sealed class StateJournalTests
         disk.DeleteFile(StateJournal.Path);
         var rejection = Assert.Throws<StateJournalCorruptException>(() => Open(disk, new ManualFlushScheduler()));
         Assert.Contains("missing", rejection.Message, StringComparison.Ordinal);
+        Assert.Contains("A single broker would start without its records", rejection.Message, StringComparison.Ordinal);
         Assert.False(disk.FileExists(StateJournal.Path));
     }
 
