@@ -283,7 +283,8 @@ internal sealed class QueueCreate : Verb
         }
 
         // Without this, the group would skip the backlog of a topic that is created again or added while it runs.
-        if (run.Get(_from) is { } from ? from == PositionSpec.Start : !isSetUp || startsByConfig)
+        var from = run.Get(_from);
+        if (from == PositionSpec.Start || (startsByConfig ? from is null : !isSetUp))
             SetDefault(GroupConfigs.ShareAutoOffsetReset, Earliest);
         if (run.Get(_deadLetters) is { } deadLetters)
             configs[GroupConfigs.DeadLetterTopic] = deadLetters;

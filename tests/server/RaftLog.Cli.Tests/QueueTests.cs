@@ -309,6 +309,22 @@ public class QueueTests(LiveCluster live)
         await scene.DoAsync("group seek mailers -t orders --to start --yes");
     }
 
+    [Fact]
+    public async Task A_queue_that_started_at_the_end_reads_a_recreated_topic_from_its_first_record()
+    {
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await scene.DoAsync("queue create mailers orders --from end");
+        await scene.DoAsync("topic delete orders --yes");
+        await scene.CreateAsync(scene.Orders);
+        await scene.DoAsync("produce orders", "job\n");
+        await scene.SettleAsync();
+
+        var configs = await live.Client.Admin.DescribeGroupConfigAsync(scene.Own("mailers"), Ct);
+        Assert.Equal("earliest", configs["share.auto.offset.reset"].Value);
+        await using var consumer = ConsumerOf(scene);
+        Assert.Equal(0, (await consumer.ReadAsync(Ct).FirstAsync(Ct)).Record.Offset);
+    }
+
     [Theory]
     [InlineData("", "", "earliest", null)]
     [InlineData("latest", "", "latest", "will skip the older records")]
@@ -322,8 +338,11 @@ public class QueueTests(LiveCluster live)
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await scene.DoAsync("queue create mailers orders --from end");
-        if (reset.Length > 0)
-            await scene.DoAsync($"group config set mailers share.auto.offset.reset={reset}");
+        await scene.DoAsync(
+            reset.Length > 0
+                ? $"group config set mailers share.auto.offset.reset={reset}"
+                : "group config unset mailers share.auto.offset.reset"
+        );
         await scene.DoAsync("produce orders", "job\n");
         await using var consumer = ConsumerOf(scene);
         await consumer.ReadAsync(Ct).FirstAsync(Ct);
