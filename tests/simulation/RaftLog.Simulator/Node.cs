@@ -31,6 +31,7 @@ internal sealed class Node
     private readonly (LogIndex Index, Term Term)[] _durable;
     private readonly LogIndex[] _last;
     private readonly LogIndex[] _mostDurable;
+    private readonly bool[] _isUnreadable;
     private readonly bool?[] _suspectAtStop;
     private bool _hadInvalidWalEnd;
     private NodeClock? _clock;
@@ -52,6 +53,7 @@ internal sealed class Node
         _durable = new (LogIndex, Term)[swarm.Groups];
         _last = new LogIndex[swarm.Groups];
         _mostDurable = new LogIndex[swarm.Groups];
+        _isUnreadable = new bool[swarm.Groups];
         _suspectAtStop = new bool?[swarm.Groups];
         IsCorruptionExpected = new bool[swarm.Groups];
         IsRefillExpected = new bool[swarm.Groups];
@@ -185,11 +187,11 @@ internal sealed class Node
     internal LogIndex DurableIndex(int group) => IsUp ? Replicas[group].Store.AckableIndex : _durable[group].Index;
 
     /// <summary>
-    /// True if an entry is durable in the group's log. For a lost log, uses the highest durable index ever seen on this
-    /// node.
+    /// True if an entry is durable in the group's log. For a log that is lost or cannot be read, uses the highest
+    /// durable index ever seen on this node.
     /// </summary>
     internal bool HasHeld(int group, LogIndex index, bool isLost) =>
-        DurableIndex(group) >= index || (isLost && _mostDurable[group] >= index);
+        DurableIndex(group) >= index || ((isLost || _isUnreadable[group]) && _mostDurable[group] >= index);
 
     /// <summary>
     /// Records the highest durable indexes after each event. A later loss does not invalidate earlier acknowledgements.
@@ -197,7 +199,10 @@ internal sealed class Node
     internal void FollowDurable()
     {
         for (var i = 0; i < Replicas.Length; i++)
+        {
             _mostDurable[i] = LogIndex.Max(_mostDurable[i], Replicas[i].Store.AckableIndex);
+            _isUnreadable[i] = ReadErrors.HaveOccurred && Replicas[i].Store.Corruption is not null;
+        }
     }
 
     /// <summary>The term and index of the last durable entry, by which elections compare logs.</summary>

@@ -104,6 +104,8 @@ internal static class RegressionSeeds
         (8318805647000395, 20_000),
         // A leader counts its healed disk as full, and the cluster converges between two attempts to hand over.
         (9031400945000069, 20_000),
+        // A paused leader counts the acknowledgement of a replica that read errors have since taken offline.
+        (5000000665100443, 20_000),
     ];
 
     /// <summary>Seeds whose two runs once differed.</summary>
