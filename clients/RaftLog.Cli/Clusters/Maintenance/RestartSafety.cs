@@ -47,7 +47,7 @@ internal sealed record RestartSafety(
         // being reassigned to one replica gets none.
         var unprotected = hosted.FindAll(p =>
             p.Replicas == 1
-            || snapshot.Cluster.Brokers.Count == 2
+            || status.Brokers.Count == 2
             || snapshot.Reassignments?.GetValueOrDefault(p.Name) is { Replicas.Count: 2, Removing.Count: 1 }
         );
         var underMinInSync = hosted
