@@ -122,7 +122,7 @@ internal static class AdminApiCall
                 )
                 {
                     // Behind a tunnel or a port mapping, the advertised URL can lead elsewhere.
-                    if (!settings.AdminUrls.Contains(urls[i]))
+                    if (i < urls.Count - 1)
                         continue;
                     throw mismatch;
                 }

@@ -47,12 +47,20 @@ internal static class AdvertisedUrls
             await FindAsync(admin, AdminContract.AdminUrlConfig, ct) ?? ""
         );
 
-        // A remote broker's loopback is not this machine's.
-        return
-            Uri.TryCreate(text, UriKind.Absolute, out var url)
-            && url.Scheme is "http" or "https"
-            && (!url.IsLoopback || known.Any(static each => each.IsLoopback))
-            ? [.. known.Prepend(url).Distinct()]
+        return Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
+            ? Order(url, known)
             : known;
+    }
+
+    /// <summary>Orders an advertised URL and those that are derived from the bootstrap servers.</summary>
+    internal static IReadOnlyList<Uri> Order(Uri url, IReadOnlyList<Uri> known)
+    {
+        // A remote broker's loopback is not this machine's.
+        if (known.FirstOrDefault(static each => each.IsLoopback) is not { } local)
+            return url.IsLoopback ? known : [.. known.Prepend(url).Distinct()];
+
+        // Without TLS, an endpoint may accept only loopback connections (admin.anonymousLoopback).
+        var first = url is { Scheme: "http", IsLoopback: false } ? new UriBuilder(url) { Host = local.Host }.Uri : url;
+        return [.. known.Prepend(url).Prepend(first).Distinct()];
     }
 }

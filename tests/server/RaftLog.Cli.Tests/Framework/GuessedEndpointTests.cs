@@ -79,6 +79,22 @@ public class GuessedEndpointTests(LiveCluster live)
         Assert.Equal(3, (await RestoreSteps.ListCommitsAsync(other, scene)).Count);
     }
 
+    [Theory]
+    [InlineData("http://pod:9644", "http://localhost:9644", "http://localhost:9644/ http://pod:9644/")]
+    [InlineData(
+        "http://pod:9700",
+        "http://localhost:9644",
+        "http://localhost:9700/ http://pod:9700/ http://localhost:9644/"
+    )]
+    [InlineData("https://pod:9644", "http://localhost:9644", "https://pod:9644/ http://localhost:9644/")]
+    [InlineData("http://pod:9700", "http://service:9644", "http://pod:9700/ http://service:9644/")]
+    [InlineData("http://localhost:9700", "http://service:9644", "http://service:9644/")]
+    public void A_local_broker_without_TLS_is_asked_on_loopback_first(
+        string advertised,
+        string guessed,
+        string order
+    ) => Assert.Equal(order, string.Join(' ', AdvertisedUrls.Order(new(advertised), [new(guessed)])));
+
     [Fact]
     public async Task The_advertised_endpoint_is_used()
     {
