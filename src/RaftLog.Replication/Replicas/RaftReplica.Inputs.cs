@@ -188,8 +188,9 @@ internal sealed partial class RaftReplica
             return;
         if (entries.Length > 0)
             Log.IsTrimmedWhole = TrimNotices.Covers(Store) && _services.Admission.IsFull;
-        if (Backlog.TryAccept(entries, message.CommitIndex) && _missedCompaction.Admits(Node, message, entries))
-            Node.Step(message, entries);
+        ReadOnlySpan<LogEntry> accepted = entries;
+        if (Backlog.TryAccept(ref accepted, message.CommitIndex) && _missedCompaction.Admits(Node, message, accepted))
+            Node.Step(message, accepted);
     }
 
     /// <summary>Handles a message that the core must not see. A replica that is closed still repairs.</summary>

@@ -32,6 +32,8 @@ internal sealed class DiskAdmission(DiskReserve reserve, long unwrittenBytesMax)
     /// <summary>True while dead letters and lagging replicas may still write.</summary>
     internal bool IsAboveCritical => !reserve.IsInUse && FreeBytes >= _last.Rule.CriticalBytes;
 
+    internal long BytesAboveCritical => Math.Max(0, FreeBytes - _last.Rule.CriticalBytes);
+
     internal long RoomForReplicas =>
         IsFull || _last.InodeLevel != SpaceLevel.Sufficient ? 0
         : _last.IsKnown ? _last.Rule.RoomForReplicas(FreeBytes)

@@ -35,21 +35,22 @@ internal sealed class WriteBacklog(
 
     /// <summary>
     /// Accounts for entries from the leader. Returns false if memory or disk space is short; the message is then
-    /// dropped, like a network loss.
+    /// dropped, like a network loss. If only the first entries fit on the disk, it drops the others.
     /// </summary>
-    internal bool TryAccept(ReadOnlySpan<LogEntry> entries, LogIndex leaderCommit)
+    internal bool TryAccept(ref ReadOnlySpan<LogEntry> entries, LogIndex leaderCommit)
     {
-        var bytes = 0L;
-        foreach (ref readonly var entry in entries)
-            bytes += entry.Kind == EntryKind.Data ? entry.PayloadLength : 0;
+        // The leader stops sending after the next heartbeat, but a replica that catches up can fill a disk sooner.
+        // Entries that let the replica delete its log are exempt.
+        var isCatchingUp = entries is [.., var last] && last.LastIndex <= leaderCommit && !log.IsTrimmedWhole;
+        var room = isCatchingUp ? admission.BytesAboveCritical : long.MaxValue;
+        var (bytes, count) = (0L, 0);
+        for (; count < entries.Length && bytes <= room; count++)
+            bytes += entries[count].Kind == EntryKind.Data ? entries[count].PayloadLength : 0;
+        entries = entries[..count];
         if (bytes == 0)
             return true;
         if (!admission.Unwritten.Admits(bytes, isGroupIdle: _countedBytes == 0))
             return false;
-
-        // The leader stops sending after the next heartbeat, but a replica that catches up can fill a disk sooner.
-        // Entries that let the replica delete its log are exempt.
-        var isCatchingUp = entries[^1].LastIndex <= leaderCommit && !log.IsTrimmedWhole;
         if (isCatchingUp && !(node.IsVoter ? admission.IsAboveCritical : admission.Level == SpaceLevel.Sufficient))
             return false;
         admission.UseSpace(bytes);
