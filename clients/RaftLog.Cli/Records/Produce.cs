@@ -115,7 +115,15 @@ internal sealed class Produce : Verb
         if (file is { CanSeek: true } && run.Get(_format) is { IsCsv: true })
         {
             await using var again = OpenFile(run);
-            await CheckAsync(client, topic, EncodedRecordsOf(again!), run.Token);
+            try
+            {
+                await CheckAsync(client, topic, EncodedRecordsOf(again!), run.Token);
+            }
+            catch (CliException)
+            {
+                run.Terminal.WriteLines("No record was written.");
+                throw;
+            }
         }
 
         await RecordSink.WriteAsync(run, client, topic, run.Get(_compression), records, showsProgress: !isTyped);
@@ -247,7 +255,7 @@ internal sealed class Produce : Verb
                     ExitCode.Failed,
                     $"Line {number} of {run.Get(_file) ?? "the input"} is not a valid record.",
                     e.Message,
-                    "Fix the line and resume from there. Use --dry-run to validate the input without writing."
+                    "Fix the line, and send the records that were not written. --dry-run validates the input without writing."
                 );
             }
 

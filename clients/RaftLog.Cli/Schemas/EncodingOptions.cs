@@ -73,7 +73,7 @@ internal sealed class EncodingOptions
                     ExitCode.Failed,
                     $"The {_part}{(line is null ? "" : $" in line {line}")} does not match subject {subject}.",
                     e.Message + ".",
-                    "Fix the input and resume from there. To see the schema: raftlog schema get SUBJECT"
+                    "Fix the input, and send the records that were not written. To see the schema: raftlog schema get SUBJECT"
                 );
             }
         };

@@ -85,7 +85,11 @@ public class CsvInputTests(LiveCluster live)
         await shell.DoAsync($"topic create {topic} -p 1");
         shell.Write("in.csv", "id,note\n1,a\n2\n");
 
-        (await shell.RunAsync($"produce {topic} -f csv --file in.csv")).Fails(ExitCode.Failed, "Row 3");
+        (await shell.RunAsync($"produce {topic} -f csv --file in.csv")).Fails(
+            ExitCode.Failed,
+            "Row 3",
+            "No record was written"
+        );
 
         Assert.Empty((await shell.DoAsync($"consume {topic} --until end")).Out);
     }
