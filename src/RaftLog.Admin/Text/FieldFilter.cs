@@ -69,10 +69,10 @@ internal sealed partial class FieldFilter
         }
     }
 
-    /// <summary>Matches syntax of SQL and JSONPath, which would silently become a part of the path or value.</summary>
+    /// <summary>Matches syntax of SQL, JSONPath and jq, which would silently become a part of the path or value.</summary>
     [GeneratedRegex(
         """
-            ^\s*\$\.
+            ^\s*\$?\.
             | ^(?>[^=!<>]+) (<> | =[<>]\s*-?\d)
             | ^(?>[^=!<>]+ [=!<>]+ \s*) ('.*'\s*$ | ("[^"]*")? [^"]* (\s(and|or)\s | && | \|\|) \s* [\w.]+ \s* [=!<>])
             """,
