@@ -11,8 +11,8 @@ internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDi
 {
     private static readonly Dictionary<string, Func<RetentionChange, bool>> Rules = new()
     {
-        [Kafka.RetentionMs] = static _ => true,
-        [Kafka.RetentionBytes] = static _ => true,
+        [Kafka.RetentionMs] = static change => !change.IsUnlimited(Kafka.RetentionMs),
+        [Kafka.RetentionBytes] = static change => !change.IsUnlimited(Kafka.RetentionBytes),
         [Kafka.CleanupPolicy] = static _ => true,
         [Kafka.MinCompactionLagMs] = static change => change.CompactsEarlier(Kafka.MinCompactionLagMs),
         [Kafka.DeleteRetentionMs] = static change => change.CompactsEarlier(Kafka.DeleteRetentionMs),
@@ -32,7 +32,7 @@ internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDi
         Before(Kafka.ShareRetentionPolicy) != Kafka.ShareRetentionDelete
         && After(Kafka.ShareRetentionPolicy) == Kafka.ShareRetentionDelete
         && MayHavePolicy(CleanupPolicy.Delete)
-        && !(NumberOf(After(Kafka.RetentionMs)) < 0 && NumberOf(After(Kafka.RetentionBytes)) < 0);
+        && !(IsUnlimited(Kafka.RetentionMs) && IsUnlimited(Kafka.RetentionBytes));
 
     private IEnumerable<string> DeletingConfigs =>
         changes.Keys.Where(name => Rules.TryGetValue(name, out var rule) && rule(this));
@@ -136,6 +136,8 @@ internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDi
     private string? After(string name) =>
         changes.TryGetValue(name, out var value) ? value?.Trim() ?? FixedDefaultOf(name) : Before(name);
 
+    private bool IsUnlimited(string limit) => NumberOf(After(limit)) < 0;
+
     private bool WillBeTrue(string name) => bool.TryParse(After(name), out var value) && value;
 
     private bool MayHavePolicy(CleanupPolicy policy) =>
@@ -149,7 +151,7 @@ internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDi
     {
         var firstKept = Position.End;
         if (
-            NumberOf(After(Kafka.RetentionBytes)) < 0
+            IsUnlimited(Kafka.RetentionBytes)
             && NumberOf(After(Kafka.RetentionMs)) is >= 0 and var retentionMs
             && !WillBeTrue(Kafka.ShareSchedulingEnable)
         )

@@ -166,7 +166,7 @@ public class TopicTests(LiveCluster live)
 
         var set = await scene.DoAsync($"topic config set orders {limit} --yes");
         var created = await scene.DoAsync($"topic create orders2 -c {other} -c {limit} --dry-run");
-        var unlimited = await scene.DoAsync("topic config set orders retention.ms=-1 --yes");
+        var unlimited = await scene.DoAsync("topic config set orders retention.ms=-1");
 
         Assert.Contains(reason, set.Error, StringComparison.Ordinal);
         Assert.Contains(reason, created.Error, StringComparison.Ordinal);
