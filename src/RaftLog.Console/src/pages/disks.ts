@@ -95,7 +95,7 @@ function usage({ path, totalBytes, freeBytes, totalInodes, freeInodes, logBytes,
             <div class="shares">${share(logBytes, 'accent')}${share(others, 'quiet')}</div>
             <p class="legend">
                 <span class="state accent"><span>Logs ${bytes(logBytes)}</span></span>
-                <span class="state quiet"><span>Other files ${bytes(others)}</span></span>
+                <span class="state quiet"><span>Other files and reserved blocks ${bytes(others)}</span></span>
             </p>
             ${totalInodes ? html`<p class="quiet">${count(freeInodes)} of ${count(totalInodes)} inodes are free.</p>` : nothing}
             <p class="quiet">Produce requests are rejected when free space is below ${bytes(reserveBytes)}.</p>

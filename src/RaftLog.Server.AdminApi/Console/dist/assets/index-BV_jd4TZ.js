@@ -203,7 +203,7 @@ ${`  `.repeat(Math.min(n+=e,oa))}`;return t.map((e,n)=>/^[{[]/.test(e)?{kind:`ma
             <div class="shares">${l(a,`accent`)}${l(c,`quiet`)}</div>
             <p class="legend">
                 <span class="state accent"><span>Logs ${R(a)}</span></span>
-                <span class="state quiet"><span>Other files ${R(c)}</span></span>
+                <span class="state quiet"><span>Other files and reserved blocks ${R(c)}</span></span>
             </p>
             ${r?A`<p class="quiet">${I(i)} of ${I(r)} inodes are free.</p>`:j}
             <p class="quiet">Produce requests are rejected when free space is below ${R(o)}.</p>
