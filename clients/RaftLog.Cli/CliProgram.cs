@@ -93,7 +93,7 @@ internal static class CliProgram
                     ExitCode.TimedOut,
                     $"{CliRootCommand.PathOf(verb)} did not finish.",
                     "The --timeout expired.",
-                    $"{Advice} Increase --timeout, or look for the cause: raftlog cluster health"
+                    $"{Advice} Increase --timeout, or look for the cause in the brokers' logs and with 'raftlog cluster health'."
                 );
         }
         catch (Exception e) when (!Printer.IsBrokenPipe(e))

@@ -35,6 +35,7 @@ internal static class ForeignSyntax
                 "raftlog group seek GROUP --to POSITION",
             ("raftlog group", "copy") => "raftlog group seek TARGET --to-group SOURCE",
             ("raftlog group", "offset-delete" or "--delete-offsets") => "raftlog group delete GROUP --topic TOPIC",
+            ("raftlog queue", "delete" or "seek" or "config") => $"raftlog group {word}, which also accepts a queue",
             ("raftlog group seek", "--to-earliest" or "--to-latest" or "--to-offset" or "--to-datetime") =>
                 "--to with start, end, @OFFSET or a time",
             ("raftlog group seek", "--shift-by") => "--by N",

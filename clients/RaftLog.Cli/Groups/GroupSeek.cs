@@ -139,9 +139,22 @@ internal sealed class GroupSeek : Verb
                     $"Stop the group's consumers first. List them: raftlog group describe {Phrases.ShellArgument(group)}"
                 );
         }
-        catch (RaftLogException e)
-            when (e.ErrorCode == ErrorCode.GroupIdNotFound && (run.Has(_topics) || run.Has(_toGroup)))
+        catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound)
         {
+            if (!run.Has(_topics) && !run.Has(_toGroup))
+            {
+                var missing = Failures.Translate(e);
+                throw new CliException(
+                    missing.ExitCode,
+                    missing.Message,
+                    missing.Reason,
+                    $"To create the group, add --topic. {missing.Advice}"
+                )
+                {
+                    Code = missing.Code,
+                };
+            }
+
             run.Terminal.WriteInfo(
                 $"Group {group} does not exist yet, and will be a consumer group. For a share group, use raftlog queue create with --from instead."
             );

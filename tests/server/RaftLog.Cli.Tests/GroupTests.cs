@@ -147,7 +147,7 @@ public class GroupTests(LiveCluster live)
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
-        (await scene.RunAsync("group seek billing --to end --yes")).Fails(ExitCode.NotFound);
+        (await scene.RunAsync("group seek billing --to end --yes")).Fails(ExitCode.NotFound, "--topic");
         await scene.DoAsync("group seek billing --to end -t orders --yes");
 
         Assert.Equal("2 2 2", await OffsetsAsync(scene.Billing));

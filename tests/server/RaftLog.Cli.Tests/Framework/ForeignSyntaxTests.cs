@@ -13,6 +13,7 @@ public class ForeignSyntaxTests(LiveCluster live)
     [InlineData("consume ^a", "add --regex")]
     [InlineData("consume -r *a", "must be a regular expression")]
     [InlineData("-C -t a", "Use raftlog consume TOPIC.")]
+    [InlineData("queue delete a", "raftlog group delete")]
     [InlineData("group copy a b", "--to-group SOURCE")]
     [InlineData("broker config set a=b", "raftlog cluster config set --broker N")]
     [InlineData("topic list -b SSL://localhost:1", "use --tls")]
