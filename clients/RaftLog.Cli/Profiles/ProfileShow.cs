@@ -25,7 +25,10 @@ internal sealed class ProfileShow : Verb
         var options = run.Root.Connection;
         var all = new Dictionary<Setting, (string Value, string Source)>(settings.All);
         all.TryAdd(options.BootstrapServers, (settings.BootstrapServers, "default"));
-        all.TryAdd(options.AdminUrl, (settings.AdminUrl.ToString().TrimEnd('/'), "default"));
+        all.TryAdd(
+            options.AdminUrl,
+            (settings.AdminUrl.ToString().TrimEnd('/'), "default, unless a broker advertises one")
+        );
         var rows = options
             .All.Where(all.ContainsKey)
             .Select(setting => new Row

@@ -86,7 +86,7 @@ public class ProfileTests(LiveCluster live)
         var rows = (await shell.DoAsync("profile show")).Rows;
 
         Assert.Contains($"tls-ca {Path.Combine(shell.Folder, "raftlog", "ca.crt")} profile a", rows);
-        Assert.Contains("admin-url https://a.example:9644 default", rows);
+        Assert.Contains("admin-url https://a.example:9644 default, unless a broker advertises one", rows);
     }
 
     [Theory]
