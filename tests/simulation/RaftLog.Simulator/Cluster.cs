@@ -403,11 +403,13 @@ public sealed partial class Cluster
     /// </summary>
     private void Recover()
     {
-        // In-flight messages still belong to the fault phase. For example, a late TimeoutNow legitimately deposes a
-        // leader, and the election takes time.
+        // In-flight messages and flushes still belong to the fault phase. For example, a late TimeoutNow or a slow
+        // flush legitimately deposes a leader, and the election takes time.
         var settled =
-            Math.Max(Math.Max(_network.LastArrival, _world.LastDeferral), _machines.Max(node => node.PausedUntil))
-            + World.Ms(ElectionTimeoutMs);
+            Math.Max(
+                Math.Max(_network.LastArrival, _world.LastDeferral),
+                _machines.Max(node => Math.Max(node.PausedUntil, node.LastFlushEnd))
+            ) + World.Ms(ElectionTimeoutMs);
         _network.Heal();
         _invariants.Transactions?.KillProducers();
         foreach (var node in _machines)

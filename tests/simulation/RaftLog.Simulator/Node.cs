@@ -89,6 +89,9 @@ internal sealed class Node
     /// <summary>Flushes are slow until this time.</summary>
     internal long SlowUntil { get; set; }
 
+    /// <summary>The time by which all scheduled flushes are due.</summary>
+    internal long LastFlushEnd { get; set; }
+
     /// <summary>
     /// True once a start has found a torn WAL frame or a partly written sector. Both make replicas suspect
     /// without a loss.

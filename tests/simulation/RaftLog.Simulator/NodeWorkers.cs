@@ -16,8 +16,11 @@ internal sealed class NodeWorkers(World world, Node node, Func<int> flushMaxMs) 
 
     public void Schedule(IFlushable flushable)
     {
-        if (_due.Add(flushable))
-            RunAfter(World.Ms(world.Random.Next(flushMaxMs() * 100) / 100.0), () => Flush(flushable));
+        if (!_due.Add(flushable))
+            return;
+        var delay = World.Ms(world.Random.Next(flushMaxMs() * 100) / 100.0);
+        node.LastFlushEnd = Math.Max(node.LastFlushEnd, world.Now + delay);
+        RunAfter(delay, () => Flush(flushable));
     }
 
     /// <summary>Runs all pending flushes immediately, for a clean shutdown.</summary>

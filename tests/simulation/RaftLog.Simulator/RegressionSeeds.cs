@@ -106,6 +106,8 @@ internal static class RegressionSeeds
         (9031400945000069, 20_000),
         // A paused leader counts the acknowledgement of a replica that read errors have since taken offline.
         (5000000665100443, 20_000),
+        // A slow flush from the fault phase makes the leader's disk count as failed after the cluster has converged.
+        (5000001033752120, 20_000),
     ];
 
     /// <summary>Seeds whose two runs once differed.</summary>
