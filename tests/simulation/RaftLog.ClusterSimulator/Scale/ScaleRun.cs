@@ -115,12 +115,15 @@ internal sealed class ScaleRun(World world, int brokers, int partitions)
         );
     }
 
-    private Task SettleAsync() => UntilAsync("the preferred leaders are quiesced", () =>
-            // The metadata group may stay awake.
-            Ready.All(static machine => machine.Server.Node.Host.AwakeCount <= 1)
+    private Task SettleAsync() =>
+        UntilAsync("the preferred leaders are quiesced", () =>
+            Ready
+                .SelectMany(static machine => machine.Server.Node.Host.Partitions)
+                .All(static each => each.Replica.Node.IsQuiesced)
             && All(static partition =>
                 partition.Leader == partition.PreferredLeader && partition.State.InSync.Length == Racks
-            ));
+            )
+        );
 
     /// <summary>True if there is a controller, and all partitions in its metadata satisfy the condition.</summary>
     private bool All(Func<PartitionImage, bool> holds) =>
