@@ -17,6 +17,10 @@ internal static class MemberCauses
     /// </summary>
     private const int RetriesMin = 3;
 
+    /// <summary>A broker cannot tell a member that waits on purpose from one that is stuck.</summary>
+    private const string UnlessWaiting =
+        "This is normal while the member pauses a partition, as in a retry topic until its next record is due.";
+
     /// <summary>Healthy consumers commit more often than this.</summary>
     private static readonly TimeSpan CommitIntervalMax = TimeSpan.FromSeconds(90);
 
@@ -172,15 +176,20 @@ internal static class MemberCauses
         var others = own.FindAll(static each => each is { Progress: ConsumerProgress.CaughtUp, ConsumeRate: > 0 });
         if (stalled is [var only] && others.Count > 0)
         {
-            return Poison(
+            var cause = Poison(
                 group,
                 only,
-                $"The group is probably stuck on the record at offset {only.NextOffset} of {only.Name}.",
+                $"The group is waiting or stuck at the record at offset {only.NextOffset} of {only.Name}.",
                 [
                     $"{consumer} has not committed in this partition for {during}, but has committed in {Names(others)}.",
                     DescribeFetches(only),
                 ]
             );
+            return cause with
+            {
+                Severity = Severity.Warning,
+                Advice = $"{UnlessWaiting} Do not skip a record that waits for its retry. {cause.Advice}",
+            };
         }
 
         var message = $"{consumer} has not committed in {Names(stalled)} for {during}, although records are available.";
@@ -204,7 +213,7 @@ internal static class MemberCauses
                 "memberStuck",
                 message,
                 evidence,
-                "The member is stuck on one of these records, or has crashed and its session has not timed out yet. Check its log and the record. If its commit interval is long, sample for longer.",
+                $"{UnlessWaiting} Otherwise the member is stuck on one of these records, or has crashed and its session has not timed out yet. Check its log and the record. If its commit interval is long, sample for longer.",
                 ConsumeCommand(stalled.MaxBy(static each => each.Age) ?? stalled[0])
             );
     }

@@ -274,7 +274,8 @@ public class GroupLagTests(LiveCluster live)
             static seen => seen.Problem.EndsWith("-2.", StringComparison.Ordinal)
         );
 
-        Assert.Equal(scene.Own("The group is probably stuck on the record at offset 1 of orders-2."), busy.Problem);
+        Assert.Equal(scene.Own("The group is waiting or stuck at the record at offset 1 of orders-2."), busy.Problem);
+        Assert.All([idle, busy], static seen => Assert.Contains("retry topic", seen.Advice, StringComparison.Ordinal));
         Assert.Equal(idle.Command, busy.Command);
         Assert.Contains("order 5", (await scene.Shell.DoAsync(busy.Command)).Out, StringComparison.Ordinal);
     }
