@@ -142,7 +142,14 @@ public sealed class ShareScenarioTests
             inKafka: "UnknownServerError"
         );
         Expect(await b.ReopenAsync(r => r.Topics[0].Partitions[0].PartitionIndex = 5), "UnknownTopicOrPartition");
-        Expect(await b.ReopenAsync(r => (r.GroupId, r.MaxWaitMs) = ("none", 300)), "", inKafka: "UnknownServerError");
+
+        // Kafka reports its error only if that occurs within the wait.
+        var waitMs = _isKafka ? 20_000 : 300;
+        Expect(
+            await b.ReopenAsync(r => (r.GroupId, r.MaxWaitMs) = ("none", waitMs)),
+            "",
+            inKafka: "UnknownServerError"
+        );
         Expect(await b.ReopenAsync(r => r.Topics = []), "");
         Expect(await a.ReopenAsync(), "");
         Expect(await a.AcknowledgeAsync(0, 9, Accept), "");
