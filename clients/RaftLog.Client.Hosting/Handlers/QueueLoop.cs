@@ -28,6 +28,9 @@ internal sealed class QueueLoop<TKey, TValue>(
             Monitors =
             [
                 new(client, status, log, ct => new SetupChecks(client).FindDiscardingQueueAsync(options.GroupId, ct)),
+                new(client, status, log, ct =>
+                    new SetupChecks(client).FindMissingQueueDeadLettersAsync(options.GroupId, ct)
+                ),
                 new(client, status, log, ct => new SetupChecks(client).FindUncommittedReadsAsync(options.GroupId, ct))
                 {
                     IsAdvisory = true,

@@ -10,6 +10,7 @@ internal sealed class SetupChecks(RaftLogClient client)
 {
     private const string Retention = "retention.ms";
     private const string QueueDeadLetters = "errors.deadletterqueue.topic.name";
+    private const string CreatesDeadLetterTopics = "errors.deadletterqueue.auto.create.topics.enable";
     private const string QueueIsolation = "share.isolation.level";
     private const string QueueDeliveries = "share.delivery.count.limit";
 
@@ -56,6 +57,27 @@ internal sealed class SetupChecks(RaftLogClient client)
             && !configs.GetValueOrDefault(QueueDeliveries).IsOverridden
             ? $"queue {groupId} has no dead-letter topic, so it discards records that keep failing, even in a brief outage. Run raftlog queue create, or set {QueueDeliveries} on the group to accept that"
             : null;
+    }
+
+    internal async Task<string?> FindMissingQueueDeadLettersAsync(string groupId, CancellationToken ct)
+    {
+        var configs = await client.Admin.DescribeGroupConfigAsync(groupId, ct).ConfigureAwait(false);
+        if (configs.GetValueOrDefault(QueueDeadLetters).Value is not { Length: > 0 } topic)
+            return null;
+        try
+        {
+            await client.Admin.DescribeTopicConfigAsync(topic, ct).ConfigureAwait(false);
+            return null;
+        }
+        catch (RaftLogException e) when (e.ErrorCode == Protocol.ErrorCode.UnknownTopicOrPartition)
+        {
+            var brokers = (await client.Admin.DescribeClusterAsync(ct).ConfigureAwait(false)).Brokers;
+            var id = (brokers.FirstOrDefault(static each => !each.IsFenced) ?? brokers[0]).Id;
+            var ofBroker = await client.Admin.DescribeBrokerConfigAsync(id, ct).ConfigureAwait(false);
+            return ofBroker.GetValueOrDefault(CreatesDeadLetterTopics).Value == "true"
+                ? null
+                : $"dead-letter topic {topic} of queue {groupId} does not exist, so failed records stay unfinished. Run raftlog queue create, which creates it";
+        }
     }
 
     /// <summary>A level that is set on the group is a deliberate choice.</summary>

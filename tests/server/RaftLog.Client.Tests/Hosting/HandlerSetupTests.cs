@@ -144,19 +144,26 @@ public sealed class HandlerSetupTests
     {
         await using var broker = await StartBrokerAsync();
 
-        await using var application = await Application.StartAsync(
-            broker.BootstrapServers,
-            shutdownTime: null,
-            static raftLog =>
-                raftLog
-                    .AddQueueHandler<AnyHandler, string, string>(static o =>
-                        (o.GroupId, o.Topics) = ("billing", ["orders"])
-                    )
-                    .Services.AddSingleton<AnyHandler.Work>(static (_, _, _) => default)
-        );
+        await using var application = await StartQueueAsync(broker.BootstrapServers);
 
         await application.UntilHealthAsync(HealthStatus.Degraded, "queue billing has no dead-letter topic");
         await application.UntilHealthAsync(HealthStatus.Degraded, "also gets the records of aborted transactions");
+    }
+
+    [Fact]
+    public async Task A_queue_whose_dead_letter_topic_is_missing_is_reported()
+    {
+        await using var broker = await StartBrokerAsync();
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+        await client.Admin.AlterGroupConfigAsync(
+            "billing",
+            new Dictionary<string, string?> { ["errors.deadletterqueue.topic.name"] = "dlq.billing" },
+            Ct
+        );
+
+        await using var application = await StartQueueAsync(broker.BootstrapServers);
+
+        await application.UntilHealthAsync(HealthStatus.Degraded, "dlq.billing of queue billing does not exist");
     }
 
     [Fact]
@@ -205,4 +212,13 @@ public sealed class HandlerSetupTests
 
         await application.UntilHealthAsync(HealthStatus.Degraded, "wait in retry topic retry, which no handler reads");
     }
+
+    private static Task<Application> StartQueueAsync(string servers) =>
+        Application.StartAsync(servers, shutdownTime: null, static raftLog =>
+            raftLog
+                .AddQueueHandler<AnyHandler, string, string>(static o =>
+                    (o.GroupId, o.Topics) = ("billing", ["orders"])
+                )
+                .Services.AddSingleton<AnyHandler.Work>(static (_, _, _) => default)
+        );
 }
