@@ -40,7 +40,10 @@ public sealed class ConfigRegistry
     /// </summary>
     public string? Suggest(string unknownName)
     {
-        if (_nameByBrokerSynonym.TryGetValue(unknownName, out var suggestion))
+        if (
+            _nameByBrokerSynonym.TryGetValue(unknownName, out var suggestion)
+            || _nameByBrokerSynonym.TryGetValue("log." + unknownName, out suggestion)
+        )
             return suggestion;
         return Spelling.Closest(unknownName, Definitions.Select(static definition => definition.Name));
     }

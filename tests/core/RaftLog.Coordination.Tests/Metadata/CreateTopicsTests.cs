@@ -208,6 +208,7 @@ public class CreateTopicsTests
     [Theory]
     [InlineData("retention.ms", "abc", "Invalid value abc for configuration retention.ms: Not a number of type LONG")]
     [InlineData("retentionms", "1", "Unknown topic config name: retentionms. Did you mean retention.ms?")]
+    [InlineData("retention.hours", "1", "Unknown topic config name: retention.hours. Did you mean retention.ms?")]
     [InlineData("log.retention.ms", "1", "Unknown topic config name: log.retention.ms. Did you mean retention.ms?")]
     [InlineData("quite.something.else", "1", "Unknown topic config name: quite.something.else")]
     [InlineData("cleanup.policy", null, "Null value not supported for topic configs: cleanup.policy")]
