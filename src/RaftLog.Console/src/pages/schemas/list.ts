@@ -22,7 +22,7 @@ const subjects: Table<Subject> = {
     ],
     empty: noneVisible(
         'subjects',
-        'A subject appears here when a client registers a schema. The registry is enabled by schemaRegistry.port.',
+        'A subject appears here when a client registers a schema. Clients reach the registry only if the brokers set schemaRegistry.port.',
         'raftlog schema register orders-value order.avsc',
     ),
 };
