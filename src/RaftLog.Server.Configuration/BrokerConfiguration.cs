@@ -28,9 +28,6 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
     /// <summary>One-sentence log warnings about settings that were ignored or reinterpreted.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
-    /// <summary>The <see cref="Warnings"/>, and those about valid options that are unsafe or have no effect.</summary>
-    public IEnumerable<string> AllWarnings() => Warnings.Concat(BrokerOptionsChecks.WarningsOf(Options));
-
     private bool HasKafkaVariables { get; init; }
 
     /// <summary>

@@ -64,7 +64,7 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
         if (LogOutput is not null)
             LogOutput.Restored = (failures, reason) => Log.LinesLost(logger, failures, reason);
         Log.Starting(logger, BuildIdentity.Version, options.Cluster.Name, options.Node.DataDir, Environment.ProcessId);
-        foreach (var warning in configuration.AllWarnings())
+        foreach (var warning in StartupWarnings.Of(configuration))
             Log.ConfigurationWarning(logger, warning);
 
         var host = BuildHost(options, loggers, new ServiceManager(Notifier, time, logger), stop);

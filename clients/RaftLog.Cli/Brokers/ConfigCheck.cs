@@ -1,4 +1,5 @@
 using RaftLog.Server.Configuration;
+using RaftLog.Server.Launcher;
 
 namespace RaftLog.Cli.Brokers;
 
@@ -23,7 +24,7 @@ internal sealed class ConfigCheck : Verb
             run.Output.AddWithMessage(RowOf("error", error), error.ToString());
         if (!configuration.IsValid)
             throw ConfigSources.InvalidConfigError(configuration, areShown: run.Output.IsHumanReadable);
-        foreach (var warning in configuration.AllWarnings())
+        foreach (var warning in StartupWarnings.Of(configuration))
             run.Output.AddWithMessage(RowOf("warning", new ConfigError(null, "", warning)), $"warning: {warning}");
         run.Terminal.WriteInfo(
             sources.FileOf(run) is { } file

@@ -1,6 +1,7 @@
 using RaftLog.Configs;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
+using RaftLog.Server.Launcher;
 
 namespace RaftLog.Cli.Brokers;
 
@@ -43,7 +44,7 @@ internal sealed record DevOptions(int Nodes, DevPorts Ports, DevPorts AdminPorts
             .Range(1, Nodes)
             .Select(node => ConfigSources.EnsureValid(run, Parse(node, settings)))
             .ToList();
-        run.Terminal.WriteLines(brokers[0].AllWarnings().Select(static warning => $"Warning: {warning}"));
+        run.Terminal.WriteLines(StartupWarnings.Of(brokers[0]).Select(static warning => $"Warning: {warning}"));
         return brokers.ConvertAll(static broker => broker.Options);
     }
 
