@@ -69,7 +69,7 @@ internal sealed partial class FieldFilter
         }
     }
 
-    /// <summary>Matches syntax of SQL, JSONPath and jq, which would silently become a part of the path or value.</summary>
+    /// <summary>Matches SQL, JSONPath and jq, which would silently become a part of the path or value.</summary>
     [GeneratedRegex(
         """
             ^\s*\$?\.

@@ -66,8 +66,8 @@ internal sealed class QuiescenceProtocol(
     }
 
     /// <summary>
-    /// Wakes a replica that has pending work. Notifies the <c>PeerLivenessMonitor</c> and the leader if the replica woke
-    /// or stopped.
+    /// Wakes a replica that has pending work. Notifies the <c>PeerLivenessMonitor</c> and the leader if the replica
+    /// woke or stopped.
     /// </summary>
     internal void RoundEnded(ReplicaHealth health)
     {
