@@ -26,9 +26,10 @@ build_samples() {
   cp "$repository/Directory.Packages.props" "$repository/global.json" "$work/$1"
   sed -i "s|Include=\"\.\./\.\./|Include=\"$repository/clients/|" "$samples"/*/*.csproj
   { echo '<Solution>' && printf '<Project Path="%s" />\n' "$samples"/*/*.csproj && echo '</Solution>'; } >"$samples/samples.slnx"
-  # The release's own Directory.Build.props applies, and released names may have become obsolete.
+  # The release's own Directory.Build.props applies, and released names may have become obsolete. Nothing is
+  # published here, so the native sample needs no AOT compiler for its older .NET.
   dotnet build "$samples/samples.slnx" -c Release -v q --no-dependencies -p:ShouldUnsetParentConfigurationAndPlatform=false \
-    -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false
+    -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:PublishAot=false
 }
 
 # run_samples RELEASE: runs that release's suite up to its native build.
