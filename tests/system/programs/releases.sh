@@ -37,7 +37,7 @@ run_samples() {
   local suite
   # Releases up to 0.4.0 have it in tests/programs.
   suite=$(find "$work/$1/tests" -name samples.sh)
-  sed -i '/^if ! command -v clang/,$c finish' "$suite"
+  sed -i '/^if ! .* clang/,$c finish' "$suite"
   bash "$suite" "$broker"
 }
 
