@@ -26,6 +26,7 @@ internal static class Failures
         ("Sasl.TokenProvider", "--sasl-token-file"),
         ("BootstrapServers", "--bootstrap-servers"),
         ("at Position.Earliest", "with --from start"),
+        ("Admin.RemoveGroupMembersAsync", "raftlog group remove-member"),
     ];
 
     /// <summary>Returns the user-facing error, or null if the exception indicates a bug in this program.</summary>
@@ -120,7 +121,6 @@ internal static class Failures
             ErrorCode.InvalidConfig => "List a topic's configs and their values: raftlog topic config get TOPIC --all",
             ErrorCode.InvalidReplicationFactor =>
                 "Start more brokers, or lower the replication factor. If none was given, lower the brokers' default.replication.factor.",
-            ErrorCode.NonEmptyGroup => "Stop the group's consumers first. List them: raftlog group describe GROUP",
             _ => null,
         };
 }

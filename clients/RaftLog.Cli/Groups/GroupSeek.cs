@@ -1,5 +1,6 @@
 using RaftLog.Admin.Planning;
 using RaftLog.Cli.Topics;
+using RaftLog.Client.Admin;
 
 namespace RaftLog.Cli.Groups;
 
@@ -136,7 +137,7 @@ internal sealed class GroupSeek : Verb
                     ExitCode.Conflict,
                     $"Cannot reset the offsets of group {group}.",
                     $"The group has {DisplayFormat.Count(members, "active member")}.",
-                    $"Stop the group's consumers first. List them: raftlog group describe {Phrases.ShellArgument(group)}"
+                    $"{Failures.ReplaceOptionNames(GroupAdmin.StopConsumersRemedy)} List the members: raftlog group describe {Phrases.ShellArgument(group)}"
                 );
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound)

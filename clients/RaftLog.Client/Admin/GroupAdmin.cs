@@ -6,7 +6,8 @@ namespace RaftLog.Client.Admin;
 /// <summary>Implements the consumer group operations of <see cref="AdminClient"/>.</summary>
 internal sealed class GroupAdmin(ClientCore client, AdminCalls calls)
 {
-    private const string StopConsumersRemedy = "Stop the group's consumers first.";
+    internal const string StopConsumersRemedy =
+        "Stop the group's consumers first. A killed consumer remains a member until its session times out, or Admin.RemoveGroupMembersAsync removes it.";
 
     internal Task<List<GroupListing>> ListAsync(CancellationToken ct) =>
         calls.ListAsync<ListGroupsRequest, ListGroupsResponse, GroupListing>(

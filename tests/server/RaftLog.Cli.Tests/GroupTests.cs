@@ -168,9 +168,14 @@ public class GroupTests(LiveCluster live)
         );
         (await scene.RunAsync("group seek billing --to end --yes")).Fails(
             ExitCode.Conflict,
-            "The group has 1 active member."
+            "The group has 1 active member.",
+            "raftlog group remove-member"
         );
-        (await scene.RunAsync("group delete billing --yes")).Fails(ExitCode.Conflict, "NON_EMPTY_GROUP");
+        (await scene.RunAsync("group delete billing --yes")).Fails(
+            ExitCode.Conflict,
+            "NON_EMPTY_GROUP",
+            "raftlog group remove-member"
+        );
         (await scene.RunAsync("group remove-member billing worker-2 --yes")).Fails(
             ExitCode.NotFound,
             "has no member worker-2"
