@@ -91,7 +91,7 @@ internal sealed class Produce : Verb
         var client = await run.ConnectAsync();
         var (encodeKey, encodeValue) = (
             await _keySchema.CreateEncoderAsync(run),
-            await _valueSchema.CreateEncoderAsync(run)
+            await _valueSchema.CreateEncoderAsync(run, isCsvRow: run.Get(_format) is { IsCsv: true })
         );
         var isTyped = file is null && run.CliEnvironment.IsStdinTerminal;
         if (isTyped)

@@ -45,7 +45,9 @@ internal sealed class EncodingOptions
     /// <param name="line">The line number, for errors.</param>
     internal delegate byte[]? Encoder(byte[]? given, byte[]? decoded, long? line);
 
-    internal async Task<Encoder> CreateEncoderAsync(Invocation run)
+    /// <param name="run">The current invocation.</param>
+    /// <param name="isCsvRow">True if the data is a row of CSV, whose fields are all strings.</param>
+    internal async Task<Encoder> CreateEncoderAsync(Invocation run, bool isCsvRow = false)
     {
         if (run.Get(_subject) is not { } subject)
             return run.Has(_version) || run.Has(_message)
@@ -73,7 +75,8 @@ internal sealed class EncodingOptions
                     ExitCode.Failed,
                     $"The {_part}{(line is null ? "" : $" in line {line}")} does not match subject {subject}.",
                     e.Message + ".",
-                    "Fix the input, and send the records that were not written. To see the schema: raftlog schema get SUBJECT"
+                    (isCsvRow ? "Every CSV field is a string; use JSON lines for a schema with other types. " : "")
+                        + $"Fix the input, and send the records that were not written. To see the schema: raftlog schema get {Phrases.ShellArgument(subject)}"
                 );
             }
         };

@@ -42,6 +42,10 @@ public class SchemaTests(LiveCluster live)
             "line 1",
             "$.id: expected long"
         );
+        (await scene.RunAsync("produce orders -f csv --subject orders-value", "id\n1\n")).Fails(
+            ExitCode.Failed,
+            "Every CSV field is a string"
+        );
         (await scene.RunAsync("produce orders --subject payments-value", Value)).Fails(ExitCode.NotFound);
     }
 
