@@ -17,9 +17,13 @@ internal sealed class DevCluster : IAsyncDisposable
     /// </summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
 
-    private DevCluster(IEnumerable<BrokerServer> brokers) => Brokers = [.. brokers];
+    private readonly (BrokerServer Broker, TerminalLog Log)[] _nodes;
+    private readonly Terminal _terminal;
 
-    internal IReadOnlyList<BrokerServer> Brokers { get; }
+    private DevCluster(IEnumerable<(BrokerServer, TerminalLog)> nodes, Terminal terminal) =>
+        (_nodes, _terminal) = ([.. nodes], terminal);
+
+    internal IReadOnlyList<BrokerServer> Brokers => Array.ConvertAll(_nodes, static node => node.Broker);
 
     /// <exception cref="CliException">A broker failed to start. The others have been stopped.</exception>
     internal static async Task<DevCluster> StartAsync(
@@ -33,12 +37,13 @@ internal sealed class DevCluster : IAsyncDisposable
         var starts = options.Select(StartOneAsync).ToList();
         try
         {
-            return new DevCluster(await Task.WhenAll(starts));
+            return new DevCluster(await Task.WhenAll(starts), terminal);
         }
         catch (Exception e)
         {
             await new DevCluster(
-                starts.Where(static start => start.IsCompletedSuccessfully).Select(static start => start.Result)
+                starts.Where(static start => start.IsCompletedSuccessfully).Select(static start => start.Result),
+                terminal
             ).DisposeAsync();
             if (e is not BrokerStartException)
                 throw;
@@ -50,21 +55,22 @@ internal sealed class DevCluster : IAsyncDisposable
             );
         }
 
-        async Task<BrokerServer> StartOneAsync(BrokerOptions broker)
+        async Task<(BrokerServer, TerminalLog)> StartOneAsync(BrokerOptions broker)
         {
             var level =
                 terminal.IsVerbose && broker.Logging.Level > LogLevel.Information
                     ? LogLevel.Information
                     : broker.Logging.Level;
+            var log = new TerminalLog(terminal, level, $"broker {broker.Node.Id}: ");
             var dependencies = new BrokerDependencies
             {
-                LoggerFactory = new TerminalLog(terminal, level, $"broker {broker.Node.Id}: "),
+                LoggerFactory = log,
                 BrokersInProcess = options.Count,
                 OpenPeerNetwork = self => peers.Open(self, TimeProvider.System),
             };
             try
             {
-                return await BrokerServer.StartAsync(broker, dependencies, cancellation.Token);
+                return (await BrokerServer.StartAsync(broker, dependencies, cancellation.Token), log);
             }
             catch
             {
@@ -88,6 +94,11 @@ internal sealed class DevCluster : IAsyncDisposable
         );
     }
 
-    public async ValueTask DisposeAsync() =>
+    public async ValueTask DisposeAsync()
+    {
+        // Each broker would warn that the others are gone.
+        if (_nodes.Length > 1 && !_terminal.IsVerbose)
+            Array.ForEach(_nodes, static node => node.Log.RaiseMinimumLevel(LogLevel.Error));
         await Task.WhenAll(Brokers.Select(static broker => broker.StopAsync(DrainTimeout)));
+    }
 }

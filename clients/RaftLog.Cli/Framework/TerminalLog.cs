@@ -7,8 +7,13 @@ internal sealed class TerminalLog(Terminal terminal, LogLevel minimumLevel, stri
     : ILoggerFactory,
         ILogger
 {
+    private volatile LogLevel _minimumLevel = minimumLevel;
+
+    /// <summary>Stops writing the events below a level.</summary>
+    internal void RaiseMinimumLevel(LogLevel level) => _minimumLevel = level > _minimumLevel ? level : _minimumLevel;
+
     public ILogger CreateLogger(string categoryName) =>
-        categoryName.StartsWith("Microsoft.", StringComparison.Ordinal) && minimumLevel < LogLevel.Warning
+        categoryName.StartsWith("Microsoft.", StringComparison.Ordinal) && _minimumLevel < LogLevel.Warning
             ? new TerminalLog(terminal, LogLevel.Warning, prefix)
             : this;
 
@@ -17,7 +22,7 @@ internal sealed class TerminalLog(Terminal terminal, LogLevel minimumLevel, stri
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
 
-    public bool IsEnabled(LogLevel logLevel) => logLevel >= minimumLevel;
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= _minimumLevel;
 
     public void Log<TState>(
         LogLevel logLevel,

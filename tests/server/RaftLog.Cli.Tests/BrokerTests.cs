@@ -34,7 +34,9 @@ public partial class BrokerTests(LiveCluster live)
         var shell = live.WithoutBroker();
         var (dev, client) = await Samples.StartDevAsync(live, shell, "--nodes", "3");
         await client.DoAsync("produce kept", "one");
-        (await dev.InterruptAsync()).Expect(ExitCode.Success);
+        var stopped = await dev.InterruptAsync();
+        stopped.Expect(ExitCode.Success);
+        Assert.DoesNotContain("still leading", stopped.Error, StringComparison.Ordinal);
 
         (await shell.RunAsync(["dev", "--nodes", "1", .. Samples.FreePorts])).Fails(
             ExitCode.Conflict,
