@@ -141,7 +141,8 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, ConfigNode tree, 
             path = Join(path, key?.Name ?? Display(segments[i], isEnvironment));
             if (key is null)
             {
-                var hint = Suggestion.Hint(Display(segments[i], isEnvironment), Names(keys));
+                var hint = DottedKeys.HintFor(string.Join('.', segments[i..]), value.Text, keys)
+                    ?? Suggestion.Hint(Display(segments[i], isEnvironment), Names(keys));
                 if (i == 0 && hint is "" && value.Origin.Text.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase))
                     hint = "; if it configures a .NET application's client, unset it for the broker";
                 errors.AddUnknownKey(value.Origin, Rest(path, segments, i, isEnvironment), hint);

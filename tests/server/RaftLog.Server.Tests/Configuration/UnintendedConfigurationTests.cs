@@ -73,6 +73,12 @@ public class UnintendedConfigurationTests
         Assert.Contains(advice, Assert.Single(Parse(yaml).Lines()), StringComparison.Ordinal);
 
     [Theory]
+    [InlineData("num.partitions=3", "it belongs under 'topicDefaults'")]
+    [InlineData("broker.id=2", "Kafka's broker.id is node.id here")]
+    public void An_error_on_the_command_line_gives_the_same_fix(string setting, string advice) =>
+        Assert.Contains(advice, Assert.Single(Parse("", setting).Lines()), StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("node1.example:9092", 1)]
     [InlineData("localhost:19092", 0)]
     public void A_loopback_listener_that_advertises_another_host_is_reported(string advertised, int warnings) =>
