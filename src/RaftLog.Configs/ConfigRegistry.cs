@@ -9,18 +9,18 @@ namespace RaftLog.Configs;
 public sealed class ConfigRegistry
 {
     private readonly FrozenDictionary<string, ConfigDefinition> _byName;
-    private readonly FrozenDictionary<string, string> _nameByBrokerSynonym;
+    private readonly FrozenDictionary<string, ConfigDefinition> _byBrokerSynonym;
 
     internal ConfigRegistry(IEnumerable<ConfigDefinition> definitions)
     {
         Definitions = [.. definitions.OrderBy(static definition => definition.Name, StringComparer.Ordinal)];
         _byName = Definitions.ToFrozenDictionary(static definition => definition.Name, StringComparer.Ordinal);
-        _nameByBrokerSynonym = Definitions
+        _byBrokerSynonym = Definitions
             .SelectMany(static definition =>
-                definition.Synonyms.Select(synonym => (synonym.BrokerName, definition.Name))
+                definition.Synonyms.Select(synonym => (synonym.BrokerName, Definition: definition))
             )
             .Where(pair => !_byName.ContainsKey(pair.BrokerName))
-            .ToFrozenDictionary(static pair => pair.BrokerName, static pair => pair.Name, StringComparer.Ordinal);
+            .ToFrozenDictionary(static pair => pair.BrokerName, static pair => pair.Definition, StringComparer.Ordinal);
     }
 
     /// <summary>Every config, ordered by name (ordinal).</summary>
@@ -33,20 +33,16 @@ public sealed class ConfigRegistry
     public bool TryFind(string name, [NotNullWhen(true)] out ConfigDefinition? definition) =>
         _byName.TryGetValue(name, out definition);
 
+    /// <summary>The config that has this broker synonym under another name, or null.</summary>
+    public ConfigDefinition? FindByBrokerSynonym(string brokerName) => _byBrokerSynonym.GetValueOrDefault(brokerName);
+
     /// <summary>
-    /// Suggests a replacement for <paramref name="unknownName"/>. If the name is the broker synonym of a config,
-    /// returns the name of that config. Otherwise returns the name with the closest spelling, or null if no name is
-    /// close.
+    /// Suggests a replacement for <paramref name="unknownName"/>: the config whose broker synonym it is, with or
+    /// without the prefix <c>log.</c>, or else the name with the closest spelling. Returns null if no name is close.
     /// </summary>
-    public string? Suggest(string unknownName)
-    {
-        if (
-            _nameByBrokerSynonym.TryGetValue(unknownName, out var suggestion)
-            || _nameByBrokerSynonym.TryGetValue("log." + unknownName, out suggestion)
-        )
-            return suggestion;
-        return Spelling.Closest(unknownName, Definitions.Select(static definition => definition.Name));
-    }
+    public string? Suggest(string unknownName) =>
+        (FindByBrokerSynonym(unknownName) ?? FindByBrokerSynonym("log." + unknownName))?.Name
+        ?? Spelling.Closest(unknownName, Definitions.Select(static definition => definition.Name));
 
     /// <summary>Returns the message suffix <c>. Did you mean X?</c>, or an empty string.</summary>
     internal string SuggestionFor(string unknownName) =>

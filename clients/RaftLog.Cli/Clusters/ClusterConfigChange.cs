@@ -75,12 +75,10 @@ internal abstract class ClusterConfigChange(string name, string description, par
 
     /// <summary>Returns, for example, <c>log.retention.ms</c> for <c>log.retention.hours</c>.</summary>
     private static string? DynamicSynonymOf(string config) =>
-        Configs
-            .TopicConfigs.Registry.Definitions.Where(each =>
-                each.Synonyms.Skip(1).Any(other => other.BrokerName == config)
-            )
-            .Select(static each => each.Synonyms[0].BrokerName)
-            .FirstOrDefault();
+        Configs.TopicConfigs.Registry.FindByBrokerSynonym(config)?.Synonyms[0].BrokerName is { } first
+        && first != config
+            ? first
+            : null;
 
     private static async Task AlterAsync(Invocation run, int? broker, Dictionary<string, string?> changes)
     {
