@@ -260,7 +260,7 @@ internal static class Problems
     internal static MirrorProblem OffsetsNotRaised { get; } =
         Warning(
             "offsetsNotRaised",
-            "No leader has responded for these partitions, so a group's offset may be below the log start offset. Such a group follows auto.offset.reset.",
+            "No leader has responded for these partitions, so a group's offset may be below the log start offset. Such a group may follow auto.offset.reset.",
             "Before you start the consumers, repeat the forced promotion once the partitions have leaders, or check the offsets with 'raftlog group lag'."
         );
 
