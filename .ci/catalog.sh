@@ -45,8 +45,9 @@ part_simulator() {
   local model regression early=true
   for regression in 90 766 933 823549750; do run "share groups, seed $regression" "$simulator" shares --seed $regression --events 10000; done
   run "full disks, seed 1009884953" "$simulator" disks --seed 1009884953
-  run "holders of full disks, seed 47341209" "$cluster_simulator" disks --seed 47341209
-  run "holders of full disks, seed 188134654" "$cluster_simulator" disks --seed 188134654
+  for regression in 47341209 188134654 233106433; do
+    run "holders of full disks, seed $regression" "$cluster_simulator" disks --seed $regression
+  done
   for regression in 829749922 953083848 984127426; do run "backups, seed $regression" "$cluster_simulator" backups --seed $regression; done
   run "unclean elections, seed 943509503" "$cluster_simulator" unclean-elections --seed 943509503
   run "restores, seed 199075134" "$cluster_simulator" restores --seed 199075134

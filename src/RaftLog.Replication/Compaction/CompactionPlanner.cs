@@ -25,7 +25,7 @@ internal readonly struct CompactionPlanner(
     internal const int MarksMax = 32;
 
     /// <summary>A smaller active segment is not worth a roll and a pass, even on a full disk.</summary>
-    private const int UrgentRollBytesMin = 256 << 10;
+    internal const int UrgentRollBytesMin = 256 << 10;
 
     /// <summary>The worst level among the disks of the partition's replicas.</summary>
     internal SpaceLevel Space { get; init; }

@@ -30,9 +30,11 @@ internal sealed class PartitionCompaction(
 {
     private readonly PublishedPartition _partition = compactor.Partition;
     private readonly PartitionLog _log = log.Store;
-    private LogIndex _checkedSegment;
+    private (LogIndex ActiveSegment, long Steps) _checkedSize;
 
     internal ReplicaCompactor Compactor => compactor;
+
+    private bool IsAnyDiskFull => disk.IsFull || log.WorstSpaceLevel == SpaceLevel.Full;
 
     /// <summary>
     /// The last stable offset alone is not enough: if a trim removes the start of an open transaction, the last stable
@@ -61,15 +63,20 @@ internal sealed class PartitionCompaction(
             );
     }
 
-    /// <summary>On a full disk, a closed segment does not wait for the next check, as commits continue.</summary>
+    /// <summary>
+    /// Offset commits continue on a full disk, so a segment that is closed, or large enough to close, does not wait for
+    /// the periodic check. The full disk may be a follower's, with smaller segments than this log's.
+    /// </summary>
     internal void Committed()
     {
         compactor.Committed(orders.LastCommitted);
-        if (_checkedSegment == _log.LastSegmentIndex || log.CommitIndex < _log.LastSegmentIndex)
+        if (_partition.Settings.Compaction is null || !IsAnyDiskFull || log.CommitIndex < _log.LastSegmentIndex)
             return;
-        _checkedSegment = _log.LastSegmentIndex;
-        if (disk.IsFull)
-            Check(mayOrder: true);
+        var size = (_log.LastSegmentIndex, _log.SegmentBoundaries[^1].Bytes / CompactionPlanner.UrgentRollBytesMin);
+        if (_checkedSize == size)
+            return;
+        _checkedSize = size;
+        Check(mayOrder: true);
     }
 
     /// <summary>
