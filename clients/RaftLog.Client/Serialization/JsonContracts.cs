@@ -20,6 +20,8 @@ internal static class JsonContracts
     private const string NewtonsoftProperty = "Newtonsoft.Json.JsonPropertyAttribute";
     private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
+    private static readonly Type[] IdsAndTimes = [typeof(Guid), typeof(DateTime), typeof(DateTimeOffset)];
+
     /// <summary>Returns the contracts of a type and of all types that it contains.</summary>
     private static List<JsonTypeInfo> Of(JsonTypeInfo root)
     {
@@ -62,6 +64,8 @@ internal static class JsonContracts
                 problems.Add(
                     $"{type}.{field.Name} is a field, which System.Text.Json drops. Add [JsonInclude] or [JsonIgnore]"
                 );
+            if (IsOpaque(contract))
+                problems.Add($"{type} has only private fields, which System.Text.Json drops. Add a JsonConverter");
             if (isWriting && FindUndeclaredSubtype(contract) is { } subtype)
                 problems.Add(
                     $"{subtype.Name} is written as a {type}, without its own members. Add [JsonDerivedType(typeof({subtype.Name}), \"{subtype.Name}\")] to {type}"
@@ -74,7 +78,7 @@ internal static class JsonContracts
                     );
                 if (!isWriting && IsLeftEmpty(property, contract))
                     problems.Add(
-                        $"{type}.{property.Name} has no public setter, so it is not read. Add a setter, a constructor parameter, or [JsonIgnore]"
+                        $"{type}.{property.Name} has no public setter, so it is not read. Add a setter, a parameter of the [JsonConstructor], or [JsonIgnore]"
                     );
             }
         }
@@ -105,6 +109,15 @@ internal static class JsonContracts
         && !field.IsDefined(typeof(JsonIncludeAttribute))
         && !field.IsDefined(typeof(JsonIgnoreAttribute))
         && AttributeOf(field, NewtonsoftIgnore) is null;
+
+    /// <summary>True for a value such as a <c>BigInteger</c>, whose properties are all computed.</summary>
+    private static bool IsOpaque(JsonTypeInfo contract) =>
+        contract.Type.IsValueType
+        && Nullable.GetUnderlyingType(contract.Type) is null
+        && contract.Type.GetFields(Instance) is { Length: > 0 } fields
+        && fields.All(static field => !field.IsPublic && !field.IsDefined(typeof(CompilerGeneratedAttribute)))
+        && !contract.Properties.Any(static property => property.Set is not null)
+        && ConstructorOf(contract) is null;
 
     /// <summary>Finds a loaded type that adds properties. With polymorphism, an undeclared type fails loudly.</summary>
     private static Type? FindUndeclaredSubtype(JsonTypeInfo contract) =>
@@ -160,12 +173,14 @@ internal static class JsonContracts
         && !IsConstructorParameter(member.Name, contract)
         && HasState(member, contract);
 
-    /// <summary>A constant or a computed property has no state to lose.</summary>
+    /// <summary>A constant or a computed property has no state to lose. An id or a time is no constant.</summary>
     private static bool HasState(PropertyInfo member, JsonTypeInfo contract) =>
         member.SetMethod is not null
         || (
             member.GetMethod?.IsDefined(typeof(CompilerGeneratedAttribute)) == true
                 ? IsMutable(member.PropertyType)
+                    || IdsAndTimes.Contains(member.PropertyType)
+                    || contract.Type.GetConstructors(Instance).Any(each => HasParameter(each, member.Name))
                 : member.DeclaringType?.GetFields(Instance).Any(field => IsOnlyViewOf(field, member, contract)) == true
         );
 
@@ -207,10 +222,19 @@ internal static class JsonContracts
     }
 
     private static bool IsConstructorParameter(string name, JsonTypeInfo contract) =>
-        contract
-            .Type.GetConstructors(Instance)
-            .SelectMany(static constructor => constructor.GetParameters())
-            .Any(parameter => name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase));
+        ConstructorOf(contract) is { } constructor && HasParameter(constructor, name);
+
+    /// <summary>Returns the constructor that System.Text.Json calls; null if it passes no arguments.</summary>
+    private static ConstructorInfo? ConstructorOf(JsonTypeInfo contract) =>
+        contract.CreateObject is not null
+            ? null
+            : contract
+                .Type.GetConstructors(Instance)
+                .FirstOrDefault(static each => each.IsDefined(typeof(JsonConstructorAttribute)))
+                ?? contract.Type.GetConstructors().MinBy(static each => each.GetParameters().Length);
+
+    private static bool HasParameter(ConstructorInfo constructor, string name) =>
+        constructor.GetParameters().Any(each => name.Equals(each.Name, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Null if the property has no such name, or if System.Text.Json's attribute overrides it.</summary>
     private static string? NewtonsoftNameOf(JsonPropertyInfo property) =>

@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Text.Json.Serialization;
 using RaftLog.Client.Tests.Brokers;
 
@@ -13,6 +14,17 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
         var problems = ((ICheckedSerde)Serdes.Json<Order>()).FindProblems(isWriting);
 
         Assert.Equal(members, problems.Select(static problem => problem.Message.Split(' ')[0]));
+    }
+
+    [Fact]
+    public void Values_that_only_an_initializer_or_an_unused_constructor_sets_are_named()
+    {
+        var problems = ((ICheckedSerde)Serdes.Json<Invoice>()).FindProblems(isWriting: false);
+
+        Assert.Equal(
+            ["Invoice.Id", "Money.Amount", "Customer.Name", "BigInteger"],
+            problems.Select(static problem => problem.Message.Split(' ')[0])
+        );
     }
 
     [Fact]
@@ -71,6 +83,38 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
         public IReadOnlyList<string> Currencies { get; } = ["EUR"];
 
         public IEnumerable<int> Discounts => Lines.Select(static line => line.Discount + line.Cents);
+    }
+
+    private sealed record Invoice(
+        Money Total,
+        Customer Customer,
+        BigInteger Points,
+        Weight? Weight,
+        KeyValuePair<string, int> Tax
+    )
+    {
+        public Guid Id { get; } = Guid.NewGuid();
+
+        public string Kind { get; } = "invoice";
+    }
+
+    private readonly struct Money(decimal amount)
+    {
+        public decimal Amount { get; } = amount;
+    }
+
+    [method: JsonConstructor]
+    private readonly struct Weight(int grams)
+    {
+        public int Grams { get; } = grams;
+    }
+
+    private sealed class Customer(string name)
+    {
+        public Customer()
+            : this("") { }
+
+        public string Name { get; private set; } = name;
     }
 
     private sealed class Address
