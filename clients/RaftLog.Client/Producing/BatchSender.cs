@@ -373,11 +373,13 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
             if (queue.Expire(now, Report) is { } closed)
                 Seal(closed);
             if (queue.IsEmpty)
+            {
+                queue.MissingSince = null;
                 continue;
+            }
+
             isBusy = true;
-            var topic = queue.Partition.Topic;
-            if (!_client.Metadata.TryGetTopic(topic, out _) && _missingTopics.Add(topic))
-                _ = FindMissingTopicAsync(topic);
+            CheckThatPartitionExists(queue, now);
         }
 
         for (var i = 0; i < _brokerQueues.Count; i++)
@@ -387,6 +389,27 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
         }
 
         _sweepAt = isBusy ? now + _sweepTicks : long.MaxValue;
+    }
+
+    /// <summary>Records for a deleted partition do not wait for their delivery timeout.</summary>
+    private void CheckThatPartitionExists(PartitionBatchQueue queue, long now)
+    {
+        var name = queue.Partition.Topic;
+        if (!_client.Metadata.TryGetTopic(name, out var topic))
+        {
+            if (_missingTopics.Add(name))
+                _ = FindMissingTopicAsync(name);
+        }
+        else if (queue.Partition.Partition < topic.Partitions.Length)
+            queue.MissingSince = null;
+        else if (_time.GetElapsedTime(queue.MissingSince ??= now, now) >= ClusterMetadata.MissingMax)
+            queue.RecordProblem(
+                new Problem(
+                    ErrorCode.UnknownTopicOrPartition,
+                    Detail: $"Topic {name} was deleted, and the new topic of that name has fewer partitions.",
+                    Remedy: "Send the records again."
+                )
+            );
     }
 
     private void Reroute(BrokerSendQueue brokerQueue, long now)

@@ -92,6 +92,9 @@ internal sealed class PartitionBatchQueue(
     /// <summary>False if the last sweep found no leader in the metadata. Accessed only by the sender.</summary>
     internal bool HasLeader { get; set; }
 
+    /// <summary>Since when the topic has lacked this partition, or null. Accessed only by the sender.</summary>
+    internal long? MissingSince { get; set; }
+
     /// <summary>The timestamp of the next scheduled check. Accessed only by the sender.</summary>
     internal long NextCheckAt { get; set; } = long.MaxValue;
 

@@ -12,7 +12,7 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     /// The grace period before a topic reported as unknown counts as missing. Exceeds the expected metadata lag of a
     /// broker.
     /// </summary>
-    private static readonly TimeSpan MissingMax = TimeSpan.FromSeconds(5);
+    internal static readonly TimeSpan MissingMax = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<Lookup, Task<TopicView>> _lookups = [];

@@ -296,6 +296,34 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     }
 
     [Fact]
+    public async Task A_send_to_a_partition_that_a_recreated_topic_lacks_fails_long_before_its_delivery_timeout()
+    {
+        var clock = new FakeTimeProvider();
+        await using var admin = broker.Connect();
+        var topic = await admin.CreateFilledAsync(3, []);
+        await using var client = broker.Connect(o => o.TimeProvider = clock);
+        await using var producer = client.CreateProducer<string, int>(
+            new()
+            {
+                Linger = TimeSpan.Zero,
+                DeliveryTimeout = TimeSpan.FromDays(1),
+                CustomPartitioner = static (_, _, _, partitions) => partitions - 1,
+            }
+        );
+        await client.Admin.DescribeTopicAsync(topic, Ct);
+        await admin.Admin.DeleteTopicAsync(topic, Ct);
+
+        var send = producer.SendAsync(topic, "k", 0, ct: Ct).AsTask();
+        await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(400), () => send.IsCompleted);
+        var repeated = producer.SendAsync(topic, "k", 0, ct: Ct).AsTask();
+        await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(400), () => repeated.IsCompleted);
+
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() => send);
+        Assert.Contains("has fewer partitions", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(0, (await repeated).Offset);
+    }
+
+    [Fact]
     public async Task Records_keep_their_order_in_a_topic_that_another_client_has_recreated()
     {
         await using var admin = broker.Connect();
