@@ -44,7 +44,7 @@ part_simulator() {
     dotnet run -c Release -p:BugBank=true --project tests/simulation/RaftLog.ClusterSimulator -- bugbank
   local model regression early=true
   for regression in 90 766 933 823549750; do run "share groups, seed $regression" "$simulator" shares --seed $regression --events 10000; done
-  run "full disks, seed 1009884953" "$simulator" disks --seed 1009884953
+  for regression in 1009884953 157702693; do run "full disks, seed $regression" "$simulator" disks --seed $regression; done
   for regression in 47341209 188134654 233106433; do
     run "holders of full disks, seed $regression" "$cluster_simulator" disks --seed $regression
   done

@@ -35,7 +35,12 @@ public sealed class PeerEvents : IPeerReceiver
     public IReadOnlyList<NodeId> Alive => _liveness.Alive;
 
     /// <summary>Sets the cluster's brokers, which enables node heartbeats, failure detection and quiescing.</summary>
-    public void Set(IEnumerable<NodeId> brokers) => _liveness.SetPeers(brokers.Where(broker => broker != _self));
+    public void Set(IEnumerable<NodeId> brokers)
+    {
+        NodeId[] peers = [.. brokers.Where(broker => broker != _self)];
+        _liveness.SetPeers(peers);
+        _space.Retain([_self, .. peers]);
+    }
 
     /// <inheritdoc/>
     public void HeartbeatReceived(NodeId from, Guid incarnation, NodeHeartbeat heartbeat)
@@ -92,7 +97,7 @@ public sealed class PeerEvents : IPeerReceiver
     /// </summary>
     private void OnBrokerLost(NodeId broker)
     {
-        _space.Record(broker, null);
+        _space.Lost(broker);
         foreach (var replica in _registry.All.Where(static replica => replica.IsLeaderWithPeers))
             replica.FollowerLost(broker);
         foreach (var replica in _awake.ToArray())

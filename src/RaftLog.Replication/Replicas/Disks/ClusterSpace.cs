@@ -30,7 +30,33 @@ public sealed class ClusterSpace
     /// <summary>True if the broker is alive, and has reported a full disk.</summary>
     public bool IsFull(NodeId broker) => _levels.GetValueOrDefault(broker) == SpaceLevel.Full;
 
-    /// <summary>Stores a broker's report. Null removes it, for a broker that is down or reports nothing.</summary>
+    /// <summary>
+    /// Forgets the level of a broker that is down. Its limit on bytes in flight stays, because it must store them when
+    /// it returns.
+    /// </summary>
+    internal void Lost(NodeId broker)
+    {
+        SpaceReport last;
+        lock (_gate)
+        {
+            if (!_reports.TryGetValue(broker, out last))
+                return;
+        }
+
+        Record(broker, last with { Level = SpaceLevel.Sufficient });
+    }
+
+    /// <summary>Forgets the brokers that have left the cluster.</summary>
+    internal void Retain(IEnumerable<NodeId> brokers)
+    {
+        NodeId[] removed;
+        lock (_gate)
+            removed = [.. _reports.Keys.Except(brokers)];
+        foreach (var broker in removed)
+            Record(broker, null);
+    }
+
+    /// <summary>Stores a broker's report. Null removes it, for a broker that reports nothing.</summary>
     internal void Record(NodeId broker, SpaceReport? report)
     {
         bool hasFullChanged;
