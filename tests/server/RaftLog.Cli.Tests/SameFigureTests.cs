@@ -26,7 +26,7 @@ public class SameFigureTests(LiveCluster live)
             {
                 GroupId = scene.Billing,
                 Topics = [scene.Orders],
-                AckMode = AckMode.Explicit,
+                AckMode = AckMode.Manual, // the other modes commit the start offsets periodically
             }
         );
         await using var records = consumer.ReadAsync(Ct).GetAsyncEnumerator(Ct);
