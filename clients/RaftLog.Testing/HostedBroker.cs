@@ -141,6 +141,9 @@ internal sealed class HostedBroker : IAsyncDisposable
         foreach (var (listener, endpoint) in _options.Listeners.Zip(_server.KafkaEndpoints))
             listener.Port = endpoint.Port;
         _options.Admin.Port = _server.AdminEndpoint?.Port ?? _options.Admin.Port;
+
+        // A coordinator that loads after the clock has advanced would start its timers from the new time.
+        await _server.SweepCoordinatorsAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
     internal async Task StopAsync(TimeSpan? drain = null)

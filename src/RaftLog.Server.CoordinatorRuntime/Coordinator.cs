@@ -110,12 +110,13 @@ internal class Coordinator : IDisposable
         return (partitions, ErrorCode.None);
     }
 
-    /// <summary>Sweeps every shard now. Completes when the due timers have fired.</summary>
-    internal Task SweepAsync()
+    /// <summary>Sweeps every shard once it has loaded. Completes when the due timers have fired.</summary>
+    internal async Task SweepAsync()
     {
+        await Task.WhenAll(LeaderShards.Select(static shard => shard.WaitForLoadAsync()));
         foreach (var shard in _shards.Values)
             shard.Sweep();
-        return Task.WhenAll(_shards.Values.Select(static shard => shard.WaitForLoadAsync()));
+        await Task.WhenAll(_shards.Values.Select(static shard => shard.WaitForLoadAsync()));
     }
 
     /// <summary>Fails all pending requests and rejects new ones.</summary>

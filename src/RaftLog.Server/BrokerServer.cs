@@ -153,8 +153,11 @@ public sealed class BrokerServer : IAsyncDisposable
     {
         await _node.Host.RunMaintenanceAsync();
         await _node.Host.EnforceRetentionAsync(); // a maintenance round enforces retention only after its interval
-        await _endpoints.Composition.SweepCoordinatorsAsync();
+        await SweepCoordinatorsAsync();
     }
+
+    /// <summary>Waits until the coordinators have loaded, and have run their due work.</summary>
+    internal Task SweepCoordinatorsAsync() => _endpoints.Composition.SweepCoordinatorsAsync();
 
     internal IReadOnlyCollection<ApiKey> ServedApis => _endpoints.Composition.ApiKeys;
 

@@ -105,8 +105,10 @@ public sealed class TimeTests
         second.Close();
     }
 
-    [Fact]
-    public async Task Committed_offsets_expire()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Committed_offsets_expire(bool afterRestart)
     {
         await using var broker = await EmbeddedBroker.StartAsync(
             new() { Topics = { ["orders"] = 1 }, TopicDefaults = { ["retention.ms"] = "-1" } },
@@ -121,6 +123,12 @@ public sealed class TimeTests
         }
 
         Assert.Equal(1, Committed(broker));
+        if (afterRestart)
+        {
+            await broker.StopAsync();
+            await broker.StartAgainAsync(Cancel);
+        }
+
         await broker.Time.AdvanceAsync(TimeSpan.FromDays(8));
 
         Assert.Equal(Offset.Unset, Committed(broker));
