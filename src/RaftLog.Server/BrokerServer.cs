@@ -247,6 +247,7 @@ public sealed class BrokerServer : IAsyncDisposable
                 health.State = BrokerState.Ready;
                 var server = new BrokerServer(node, member, endpoints, health, loggers);
                 _ = server.WatchJournalFailureAsync();
+                _ = server.WatchDataDirectoryAsync(BrokerStorage.PathOf(node.Options.Node));
                 _ = server.WatchMetadataRecoveryAsync();
                 _ = server.FailWhenAsync(node.History.Abandoned);
                 _ = server.FailWhenAsync(member.Rejected);
@@ -274,6 +275,21 @@ public sealed class BrokerServer : IAsyncDisposable
         var failure = await _node.JournalFailed;
         _rateLimitedLoggers.Dispose();
         _completion.TrySetException(failure);
+    }
+
+    /// <summary>
+    /// Faults <c>Completion</c> when the data directory is deleted. The broker would otherwise keep acknowledging
+    /// records that its next start cannot find.
+    /// </summary>
+    private async Task WatchDataDirectoryAsync(string path)
+    {
+        await _node.DirectoryDeleted;
+        if (Volatile.Read(ref _isStopping) == 0)
+            _completion.TrySetException(
+                new DirectoryNotFoundException(
+                    $"Data directory {path} was deleted or moved while the broker was running. Put it back before you start the broker again, or the broker starts empty."
+                )
+            );
     }
 
     /// <summary>

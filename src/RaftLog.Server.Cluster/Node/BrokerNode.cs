@@ -152,6 +152,9 @@ internal sealed class BrokerNode
     /// <summary>Completes when the state journal fails, after which no replica can persist its term and vote.</summary>
     internal Task<StateJournalFailedException> JournalFailed => _storage.Journal.Failed;
 
+    /// <inheritdoc cref="DiskProbe.DirectoryDeleted"/>
+    internal Task DirectoryDeleted => _storage.Probe.DirectoryDeleted;
+
     /// <summary>Detects a metadata recovery on another broker.</summary>
     internal MetadataRecoveryDetector Recovery { get; }
 

@@ -4,7 +4,8 @@ namespace RaftLog.Storage.Node;
 
 /// <summary>
 /// Overwrites and fsyncs one block on request, which reveals a hung disk even on a broker that has nothing to write.
-/// The caller measures the time until a write succeeds. Thread-safe.
+/// The caller measures the time until a write succeeds. It also detects a deleted data directory, whose open files
+/// would accept writes until the process ends. Thread-safe.
 /// </summary>
 /// <param name="disk">The disk of the data directory.</param>
 /// <param name="scheduler">Runs the write. It should have no other work, which would count as disk latency.</param>
@@ -17,6 +18,7 @@ public sealed class DiskProbe(IDisk disk, IFlushScheduler scheduler, Action<Disk
     public const string Path = "disk.probe";
 
     private readonly byte[] _block = new byte[IDiskFile.BlockBytes];
+    private readonly TaskCompletionSource _directoryDeleted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IDiskFile? _file;
     private volatile bool _isEnabled;
     private volatile bool _isPending;
@@ -27,6 +29,9 @@ public sealed class DiskProbe(IDisk disk, IFlushScheduler scheduler, Action<Disk
 
     /// <summary>True if the last write ended with an I/O error.</summary>
     public bool HasFailed => _hasFailed;
+
+    /// <summary>Completes when a probe finds that the data directory has been deleted, emptied or moved.</summary>
+    public Task DirectoryDeleted => _directoryDeleted.Task;
 
     FlushPriority IFlushable.Priority => FlushPriority.Urgent;
 
@@ -51,6 +56,9 @@ public sealed class DiskProbe(IDisk disk, IFlushScheduler scheduler, Action<Disk
     {
         try
         {
+            // Some disks replace meta.json in two steps, so its absence alone proves nothing.
+            if (!disk.FileExists(DataDirectory.MetaPath) && !disk.FileExists(StateJournal.Path))
+                _directoryDeleted.TrySetResult();
             _file ??= disk.Open(Path, DiskOpenMode.OpenOrCreate);
             _file.Write(_block, 0);
             _file.SyncData();

@@ -253,6 +253,20 @@ public sealed class StandaloneBrokerTests
         );
     }
 
+    [Fact]
+    public async Task A_broker_whose_data_directory_is_emptied_stops()
+    {
+        var disk = new SimulatedDisk(1);
+        await using var broker = await StartAsync(disk);
+
+        foreach (var file in disk.ListFiles(""))
+            disk.DeleteFile(file);
+
+        await Assert.ThrowsAsync<DirectoryNotFoundException>(() =>
+            broker.Completion.WaitAsync(BrokerCluster.WaitTimeout, TestContext.Current.CancellationToken)
+        );
+    }
+
     private static async Task<int> CountProducersAsync(RawClient client)
     {
         var response = await client.RoundTripAsync<DescribeProducersRequest, DescribeProducersResponse>(
