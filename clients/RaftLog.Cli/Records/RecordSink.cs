@@ -96,8 +96,8 @@ internal sealed class RecordSink(string topic, bool showsProgress)
             if (record.Partition is { } partition)
                 CheckPartition(topic, partition, _partitions.Value);
 
-            // In Kafka, a negative timestamp means that there is none.
-            var timestamp = record.Timestamp >= DateTimeOffset.UnixEpoch ? record.Timestamp : null;
+            // An exported record without a timestamp has Kafka's -1.
+            var timestamp = record.Timestamp?.ToUnixTimeMilliseconds() == -1 ? null : record.Timestamp;
             var options = new RecordOptions
             {
                 Partition = record.Partition,

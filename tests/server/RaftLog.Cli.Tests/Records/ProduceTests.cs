@@ -57,6 +57,16 @@ public class ProduceTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task A_timestamp_before_1970_is_kept()
+    {
+        var scene = await EmptyAsync();
+
+        await scene.DoAsync("produce payments -f json", """{"value": "v", "timestamp": "1969-12-31T23:59:00Z"}""");
+
+        Assert.Equal("-60000", (await scene.DoAsync("consume payments --until end -f %T")).Out.Trim());
+    }
+
+    [Fact]
     public async Task No_byte_changes_on_the_way_through_json()
     {
         var scene = await EmptyAsync();
