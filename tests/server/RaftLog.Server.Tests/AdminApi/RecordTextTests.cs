@@ -82,6 +82,7 @@ public sealed class RecordTextTests
     [InlineData("id='1'")]
     [InlineData("$.id=1")]
     [InlineData(".id=1")]
+    [InlineData("tags[0]=x")]
     [InlineData("id=1 AND price>3")]
     [InlineData("city=\"Bonn\" && ok=true")]
     public void A_malformed_condition_is_rejected(string condition) =>
