@@ -46,6 +46,10 @@ internal sealed class StableOffsetIsBehindOpenTransactions
                 (status.CanServe && !isAfterObjects) || (status.CanServeAsFollower && catalog.Covers(first))
                     ? status.LogStartOffset
                     : partition.Tiering.Status.LocalStartOffset;
+
+            // A leader that lacks its oldest segments reports their start, but rejects their reads until its refill.
+            if (!catalog.Covers(first))
+                start = Offset.Max(start, status.WithheldEnd);
             if (status.LastStableOffset > Offset.Max(first, start))
                 throw Ahead($"producer {producer} has a transaction open since {first}");
         }
