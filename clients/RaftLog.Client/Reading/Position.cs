@@ -35,7 +35,9 @@ public sealed class Position
     internal Position? Others { get; }
 
     /// <summary>The first record with a timestamp at or after the given time, or the end if there is none.</summary>
-    public static Position AtTime(DateTimeOffset time) => new(Math.Max(0, time.ToUnixTimeMilliseconds()));
+    /// <remarks>The protocol cannot look up a time before 1970, so such a time means <see cref="Earliest"/>.</remarks>
+    public static Position AtTime(DateTimeOffset time) =>
+        time < DateTimeOffset.UnixEpoch ? Earliest : new(time.ToUnixTimeMilliseconds());
 
     /// <summary>
     /// An explicit offset per partition. Reads, seeks and record deletions skip unlisted partitions. To resume from

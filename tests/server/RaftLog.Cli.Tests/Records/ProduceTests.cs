@@ -63,7 +63,10 @@ public class ProduceTests(LiveCluster live)
 
         await scene.DoAsync("produce payments -f json", """{"value": "v", "timestamp": "1969-12-31T23:59:00Z"}""");
 
-        Assert.Equal("-60000", (await scene.DoAsync("consume payments --until end -f %T")).Out.Trim());
+        Assert.Equal(
+            "-60000",
+            (await scene.DoAsync("consume payments --from 1969-01-01T00:00:00Z --until end -f %T")).Out.Trim()
+        );
     }
 
     [Fact]
