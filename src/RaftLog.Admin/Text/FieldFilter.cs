@@ -113,7 +113,7 @@ internal sealed partial class FieldFilter
     private bool Matches(JsonElement element, string path, bool isProtobuf) =>
         element.ValueKind switch
         {
-            JsonValueKind.Object => element
+            JsonValueKind.Object when path.Length > 0 => element
                 .EnumerateObject()
                 .Any(field =>
                     (After(path, field.Name) ?? (isProtobuf ? AfterProtoName(path, field.Name) : null)) is { } rest
@@ -127,9 +127,11 @@ internal sealed partial class FieldFilter
                 && (Compare(element) is { } order ? _operator.Accepts(order) : _operator.Text == "!="),
         };
 
-    /// <summary>Returns null if a number is compared with anything else.</summary>
+    /// <summary>Returns null for an object, or if a number is compared with anything else.</summary>
     private int? Compare(JsonElement field)
     {
+        if (field.ValueKind == JsonValueKind.Object)
+            return null;
         var text = field.ValueKind == JsonValueKind.String ? field.GetString() : field.GetRawText();
         return field.ValueKind == JsonValueKind.Number || _isNumberRange
             ? CompareNumbers(text, _value)

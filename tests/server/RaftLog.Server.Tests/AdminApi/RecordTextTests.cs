@@ -49,6 +49,8 @@ public sealed class RecordTextTests
     [InlineData("items.n<1", false)]
     [InlineData("a.b=true", true)]
     [InlineData("note=null", true)]
+    [InlineData("note!=null", false)]
+    [InlineData("customer!=null", true)]
     public void A_field_filter_compares_the_field(string condition, bool matches) =>
         Assert.Equal(matches, FieldFilter.Parse(condition).Matches(Encoding.UTF8.GetBytes(Order)));
 
