@@ -99,6 +99,10 @@ internal sealed class DevCluster : IAsyncDisposable
         // Each broker would warn that the others are gone.
         if (_nodes.Length > 1 && !_terminal.IsVerbose)
             Array.ForEach(_nodes, static node => node.Log.RaiseMinimumLevel(LogLevel.Error));
-        await Task.WhenAll(Brokers.Select(static broker => broker.StopAsync(DrainTimeout)));
+        var hasFailed = Brokers.Any(static broker => broker.Completion.IsFaulted);
+
+        // The errors of a failed broker's shutdown would hide the cause.
+        await Task.WhenAll(Brokers.Select(static broker => broker.StopAsync(DrainTimeout)))
+            .ConfigureAwait(hasFailed ? ConfigureAwaitOptions.SuppressThrowing : ConfigureAwaitOptions.None);
     }
 }

@@ -51,6 +51,21 @@ public partial class BrokerTests(LiveCluster live)
     }
 
     [Fact]
+    public async Task Dev_stops_and_says_why_if_its_data_is_moved_away()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows cannot move a folder with open files.");
+        var shell = live.WithoutBroker();
+        var (dev, _) = await Samples.StartDevAsync(live, shell, "--data-dir", "mine");
+
+        Directory.Move(Path.Combine(shell.Folder, "mine"), Path.Combine(shell.Folder, "moved"));
+
+        (await dev.Ended.WaitAsync(RunningCommand.WaitTimeout, TestContext.Current.CancellationToken)).Fails(
+            ExitCode.Failed,
+            "was deleted or moved"
+        );
+    }
+
+    [Fact]
     public async Task Dev_keeps_its_data_in_the_folder_that_it_is_given()
     {
         var shell = live.WithoutBroker();
