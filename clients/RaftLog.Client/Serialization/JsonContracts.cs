@@ -18,6 +18,7 @@ internal static class JsonContracts
 {
     private const string NewtonsoftIgnore = "Newtonsoft.Json.JsonIgnoreAttribute";
     private const string NewtonsoftProperty = "Newtonsoft.Json.JsonPropertyAttribute";
+    private const string Union = "System.Runtime.CompilerServices.UnionAttribute";
     private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
     private static readonly Type[] IdsAndTimes = [typeof(Guid), typeof(DateTime), typeof(DateTimeOffset)];
@@ -83,6 +84,10 @@ internal static class JsonContracts
             }
         }
 
+        problems.AddRange(
+            from union in Of(root).Where(IsAmbiguousUnion)
+            select $"{union.Type.Name} is a union whose cases System.Text.Json cannot tell apart when it reads them. Add [JsonUnion] with a TypeClassifier"
+        );
         var leaks = isWriting ? FindLeaks(root) : [];
         return
         [
@@ -96,12 +101,32 @@ internal static class JsonContracts
             .. contract
                 .Properties.Where(static p => p is { Get: not null, CustomConverter: null })
                 .Select(static p => p.PropertyType),
+            .. UnionCasesOf(contract.Type),
             .. contract.PolymorphismOptions?.DerivedTypes.Select(static each => each.DerivedType) ?? [],
             .. contract.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary
                 ? contract.Type.GenericTypeArguments
                 : [],
             .. new[] { contract.Type.GetElementType(), Nullable.GetUnderlyingType(contract.Type) }.OfType<Type>(),
         ];
+
+    /// <summary>Returns no types unless the type is a C# union. .NET 10 has no API for unions.</summary>
+    private static IEnumerable<Type> UnionCasesOf(Type type) =>
+        AttributeOf(type, Union) is null
+            ? []
+            : type.GetConstructors()
+                .SelectMany(static each => each.GetParameters())
+                .Select(static each => each.ParameterType);
+
+    /// <summary>Without a classifier, only the kind of JSON value selects a case.</summary>
+    private static bool IsAmbiguousUnion(JsonTypeInfo contract) =>
+        contract.Kind != JsonTypeInfoKind.None
+        && UnionCasesOf(contract.Type)
+            .Count(each =>
+                contract.Options.TryGetTypeInfo(each, out var part)
+                && part.Kind is JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary
+            ) > 1
+        && typeof(JsonTypeInfo).GetProperty("TypeClassifier") is { } classifier
+        && classifier.GetValue(contract) is null;
 
     private static bool IsDropped(FieldInfo field, JsonTypeInfo contract) =>
         !field.IsStatic

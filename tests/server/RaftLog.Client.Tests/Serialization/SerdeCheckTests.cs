@@ -27,6 +27,28 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
         );
     }
 
+#if NET11_0_OR_GREATER
+    [Fact]
+    public void A_union_of_objects_is_named_unless_it_has_a_classifier()
+    {
+        Assert.Equal(["Line.Discount", "Unreadable"], NamesOf<Unreadable>());
+        Assert.Empty(NamesOf<Classified>());
+        Assert.Empty(NamesOf<CodeOrAddress>());
+
+        static IEnumerable<string> NamesOf<T>() =>
+            ((ICheckedSerde)Serdes.Json<T>())
+                .FindProblems(isWriting: true)
+                .Select(static problem => problem.Message.Split(' ')[0]);
+    }
+
+    private union Unreadable(Address, Line);
+
+    [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))]
+    private union Classified(Address, Currency);
+
+    private union CodeOrAddress(int, Address);
+#endif
+
     [Fact]
     public void An_implementation_with_get_only_properties_is_named()
     {
