@@ -100,6 +100,10 @@ internal sealed class TransactionService : IDisposable
             groups.Add(group);
         }
 
+        // A producer that has outlived its cluster sends no FindCoordinator, which would create the topic.
+        if (!Coordinator.TryLocate(transactionalId, out _))
+            await Coordinator.LocateAsync([transactionalId]);
+
         var row = new AddPartitionsRow(transactionalId, new ProducerIdentity(producerId, producerEpoch), adds, groups);
         for (var backoff = new LeaderRetryBackoff(_time); backoff.Elapsed < JoinTimeout; await backoff.WaitAsync())
         {

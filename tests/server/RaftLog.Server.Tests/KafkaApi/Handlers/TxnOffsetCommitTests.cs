@@ -63,6 +63,16 @@ public sealed class TxnOffsetCommitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_producer_of_another_cluster_is_rejected_before_any_transaction_has_run()
+    {
+        await using var empty = await TransactionCluster.StartAsync(brokers: 1);
+        var stranger = await OffsetProducer.StartAsync(empty);
+        stranger.Version = 5;
+
+        Assert.Equal([ErrorCode.InvalidProducerIdMapping], await stranger.TrySendAsync(1));
+    }
+
+    [Fact]
     public async Task Request_errors_are_reported_per_partition_and_the_rest_is_applied()
     {
         await _producer.SendAsync(1);
