@@ -51,7 +51,6 @@ part_simulator() {
   for regression in 829749922 953083848 984127426; do run "backups, seed $regression" "$cluster_simulator" backups --seed $regression; done
   run "unclean elections, seed 943509503" "$cluster_simulator" unclean-elections --seed 943509503
   run "restores, seed 199075134" "$cluster_simulator" restores --seed 199075134
-  run "clusters, seed 5000000104031080" "$simulator" --seed 5000000104031080
   run "tiering, seed 10000000176854690" "$simulator" --seed 10000000176854690
   job=search run "whole brokers" "$cluster_simulator" --seeds "$(seeds 50)"
   run "whole brokers, replayed" "$cluster_simulator" --seeds "$(seeds 10)" --replay

@@ -108,6 +108,10 @@ internal static class RegressionSeeds
         (5000000665100443, 20_000),
         // A slow flush from the fault phase makes the leader's disk count as failed after the cluster has converged.
         (5000001033752120, 20_000),
+        // A leader lacks its oldest segments, in which a transaction is open.
+        (5000000104031080, 20_000),
+        // A segment's creation fails before its folder is synced, and the replica reopens with a corrupt range.
+        (5178853674000364, 20_000),
     ];
 
     /// <summary>Seeds whose two runs once differed.</summary>

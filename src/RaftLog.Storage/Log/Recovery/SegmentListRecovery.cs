@@ -58,8 +58,12 @@ internal sealed class SegmentListRecovery(
         ReadSnapshots();
 
         // When a segment is lost, its snapshot may be needed to restore the log.
-        if (skippedRanges.Count == 0)
-            DeleteOrphanFiles();
+        var hasDeleted = skippedRanges.Count == 0 && OrphanFiles.Delete(files, _names, Segments);
+
+        // A crash or a failed fsync may have come between creating a file and syncing the folder. The checkpoint proves
+        // that its segment's name is durable, so after a clean shutdown thousands of logs open without an fsync.
+        if (hasDeleted || (Segments.Count > 0 && checkpoint?.SegmentFirstIndex != Segments[^1].FirstIndex))
+            Disk.SyncDirectory(files.Directory);
     }
 
     /// <summary>Completes an interrupted reset, regardless of the other files in the folder.</summary>
@@ -398,17 +402,6 @@ internal sealed class SegmentListRecovery(
                 throw LogCorruptException.Of(kind, path, 0, segment.FirstIndex, problem);
             SkipOrThrow(new LogCorruption(kind, path, 0, segment.FirstIndex, problem));
         }
-    }
-
-    /// <summary>Deletes temporary and orphaned files left by a crash.</summary>
-    private void DeleteOrphanFiles()
-    {
-        var deleted = OrphanFiles.Delete(files, _names, Segments);
-
-        // The process may have crashed between creating a file and syncing the folder. The checkpoint proves that its
-        // segment's name is durable, so after a clean shutdown thousands of logs open without an fsync.
-        if (deleted || (Segments.Count > 0 && checkpoint?.SegmentFirstIndex != Segments[^1].FirstIndex))
-            Disk.SyncDirectory(files.Directory);
     }
 
     private void SkipOrThrow(LogCorruption corruption)

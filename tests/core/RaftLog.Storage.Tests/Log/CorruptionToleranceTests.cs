@@ -69,6 +69,32 @@ public class CorruptionToleranceTests
     }
 
     [Fact]
+    public void A_segment_whose_creation_failed_survives_a_power_cut_after_a_reopening_with_a_corrupt_range()
+    {
+        var disk = new SimulatedDisk(1);
+        var failed = new LogHarness(disk);
+        for (var segment = 0; segment < 3; segment++)
+        {
+            failed.AppendData(1);
+            failed.Flush();
+            if (segment == 2)
+                disk.Inject(new SimulatedFault(DiskOperation.SyncData, "4.log"));
+            failed.Roll(1);
+            failed.Flush();
+        }
+
+        Assert.Single(failed.Failures);
+        disk.FlipBit(FirstSegment, 70, 3);
+        var reopened = new LogHarness(disk, tolerance: CorruptionTolerance.KeepTail);
+        var acknowledged = reopened.AppendData(1).Index;
+        reopened.Flush();
+
+        disk.Crash(CrashMode.LosingAllUnsynced);
+
+        Assert.Equal(acknowledged, new LogHarness(disk, tolerance: CorruptionTolerance.KeepTail).Log.LastIndex);
+    }
+
+    [Fact]
     public void A_log_that_discards_its_lost_tail_continues_and_is_intact_after_a_restart()
     {
         var (disk, written, promise) = ClosedLog();
