@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Numerics;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -93,6 +94,17 @@ internal static class AvroSchemas
         var value = conversion.Read<object?>(null, new BinaryDecoder(encoded));
         new DefaultWriter(conversion.ReaderSchema).Write(value, new BinaryEncoder(converted));
         return converted.ToArray();
+    }
+
+    /// <summary>Apache.Avro checks only a decimal's scale.</summary>
+    /// <exception cref="AvroTypeException">The value is a decimal with more digits than its type allows.</exception>
+    internal static void CheckPrecision(LogicalSchema schema, object value)
+    {
+        if (schema.LogicalTypeName != "decimal" || value is not AvroDecimal number)
+            return;
+        var precision = NumberOf(schema, "precision");
+        if (BigInteger.Abs(number.UnscaledValue) >= BigInteger.Pow(10, precision))
+            throw new AvroTypeException($"The decimal {number} has more digits than its precision of {precision}");
     }
 
     private static Schema? TryParse(IEnumerable<string> texts, out string? problem)

@@ -62,7 +62,7 @@ public sealed class AvroSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, IAsyncR
         if (value is byte[] bytes)
             encoded.Write(bytes);
         else
-            (IsGeneric ? new DefaultWriter(schema) : new ClassWriter(schema)).Write(value, new BinaryEncoder(encoded));
+            WriterOf(schema).Write(value, new BinaryEncoder(encoded));
         var text = _texts.GetValue(schema, static each => new(each.Fullname, AvroSchemas.Print(each)));
         var target = await _targets.GetAsync((new(context.Topic, context.IsKey), text), ct).ConfigureAwait(false);
         SchemaFraming.WriteId(target.Id, writer);
@@ -122,6 +122,9 @@ public sealed class AvroSerde<T> : ISerde<T>, IAsyncRecordSerializer<T>, IAsyncR
                     _ => throw NoSchema(typeof(T)),
                 }
             );
+
+    private static DefaultWriter WriterOf(Schema schema) =>
+        IsGeneric ? new GenericWriter(schema) : new ClassWriter(schema);
 
     private DefaultReader ReaderOf(Schema written) =>
         IsGeneric

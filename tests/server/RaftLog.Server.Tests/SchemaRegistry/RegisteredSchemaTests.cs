@@ -319,6 +319,24 @@ public class RegisteredSchemaTests : BrokerTest
     }
 
     [Fact]
+    public async Task Avro_rejects_a_decimal_above_its_precision()
+    {
+        var (generic, typed) = (new AvroSerde<GenericRecord>(Registry), new AvroSerde<Price>(Registry));
+        var (largest, tooLarge) = (new AvroDecimal(-9_999_999.99m), new AvroDecimal(-10_000_000.00m));
+
+        await ProduceAsync("t", generic, ValueOf(ItemOf(Price.Cents), largest));
+        Exception[] failures =
+        [
+            await Assert.ThrowsAnyAsync<Exception>(() =>
+                ProduceAsync("t", generic, ValueOf(ItemOf(Price.Cents), tooLarge))
+            ),
+            await Assert.ThrowsAnyAsync<Exception>(() => ProduceAsync("u", typed, new Price { Item = tooLarge })),
+        ];
+
+        Assert.All(failures, static each => Assert.Contains("precision of 9", each.Message, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Avro_reads_a_decimal_with_the_scale_that_it_was_written_with()
     {
         var schema = Quoted(OrderOf(ItemOf("'bytes','logicalType':'decimal','precision':9,'scale':4")));
