@@ -205,9 +205,15 @@ internal static class JsonContracts
             member.GetMethod?.IsDefined(typeof(CompilerGeneratedAttribute)) == true
                 ? IsMutable(member.PropertyType)
                     || IdsAndTimes.Contains(member.PropertyType)
+                    || IsReadWithoutInitializers(contract)
                     || contract.Type.GetConstructors(Instance).Any(each => HasParameter(each, member.Name))
                 : member.DeclaringType?.GetFields(Instance).Any(field => IsOnlyViewOf(field, member, contract)) == true
         );
+
+    private static bool IsReadWithoutInitializers(JsonTypeInfo contract) =>
+        contract.Type.IsValueType
+        && ConstructorOf(contract) is null
+        && contract.Type.GetConstructor(Type.EmptyTypes) is null;
 
     private static bool IsMutable(Type type) =>
         typeof(IEnumerable).IsAssignableFrom(type)

@@ -22,7 +22,7 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
         var problems = ((ICheckedSerde)Serdes.Json<Invoice>()).FindProblems(isWriting: false);
 
         Assert.Equal(
-            ["Invoice.Id", "Money.Amount", "Customer.Name", "BigInteger"],
+            ["Invoice.Id", "Money.Amount", "Sku.Value", "Customer.Name", "BigInteger"],
             problems.Select(static problem => problem.Message.Split(' ')[0])
         );
     }
@@ -109,6 +109,7 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
 
     private sealed record Invoice(
         Money Total,
+        Sku Item,
         Customer Customer,
         BigInteger Points,
         Weight? Weight,
@@ -123,6 +124,11 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
     private readonly struct Money(decimal amount)
     {
         public decimal Amount { get; } = amount;
+    }
+
+    private readonly struct Sku(long number)
+    {
+        public long Value { get; } = number;
     }
 
     [method: JsonConstructor]
