@@ -33,8 +33,8 @@ internal sealed class OutputSerializer(IServiceProvider services, string cluster
         if (!hasSerializers && FindClosestProducer(typeof(TKey), typeof(TValue)) is { } bases)
             return await bases.SerializeAsync(this, topic, key, value, options, ct).ConfigureAwait(false);
 
-        var keys = formats.KeySerializer ?? Serdes.Default<TKey>("AddProducer's KeySerializer");
-        var values = formats.ValueSerializer ?? Serdes.Default<TValue>("AddProducer's ValueSerializer");
+        var keys = formats.KeySerializer ?? DefaultSerializer<TKey>("AddProducer's KeySerializer");
+        var values = formats.ValueSerializer ?? DefaultSerializer<TValue>("AddProducer's ValueSerializer");
         var record = new SerializedRecord { Headers = options.Headers };
         if (isBlocking)
             record.Write(topic, key, keys, value, isTombstone: false, values);
@@ -52,6 +52,20 @@ internal sealed class OutputSerializer(IServiceProvider services, string cluster
         if (ProducerTelemetry.IsTraced)
             options = ProducerTelemetry.WithTraceContext(options, span: null);
         return new OutputRecord(topic, record.Key.ToArray(), record.Value.ToArray(), options);
+    }
+
+    /// <summary>A missing serializer is the program's fault, so it must not count against a handler's record.</summary>
+    private static ISerde<T> DefaultSerializer<T>(string option)
+    {
+        try
+        {
+            return Serdes.Default<T>(option);
+        }
+        catch (ArgumentException e)
+        {
+            Failure.Mark(e, FailureKind.Output);
+            throw;
+        }
     }
 
     private IProducerTypes? FindClosestProducer(Type key, Type value)

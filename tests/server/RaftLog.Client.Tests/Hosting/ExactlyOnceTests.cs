@@ -63,6 +63,25 @@ public sealed class ExactlyOnceTests
         Assert.Equal(["bad", "large", "nowhere"], await ReadUpToAsync(broker, "nowhere", "orders.dlq"));
     }
 
+    [Fact]
+    public async Task Output_without_a_serializer_uses_up_no_attempt()
+    {
+        await using var broker = await StartBrokerAsync("one");
+
+        await using var application = await Application.StartExactlyOnceAsync(
+            broker.BootstrapServers,
+            static (record, output, _) =>
+            {
+                output.Add("invoices", record.Key, new Version(1, 0));
+                return ValueTask.CompletedTask;
+            },
+            static o => (o.AttemptsMax, o.DeadLetterTopic) = (1, "orders.dlq")
+        );
+
+        await application.UntilHealthAsync(HealthStatus.Unhealthy, "no default serde for Version");
+        Assert.Empty(await broker.ReadAsync("orders.dlq"));
+    }
+
     [Theory]
     [InlineData("Produce", "OUT_OF_ORDER_SEQUENCE_NUMBER", 1, false)]
     [InlineData("TxnOffsetCommit", "UNKNOWN_MEMBER_ID", 1, false)]
