@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Hosting.Health;
 using RaftLog.Client.Hosting.Setup;
+using RaftLog.Records;
 
 namespace RaftLog.Client.Hosting.Handlers;
 
@@ -18,25 +20,32 @@ internal sealed class QueueLoop<TKey, TValue>(
     private static readonly TimeSpan BacklogTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ShareConsumer<TKey, TValue> _consumer = client.CreateShareConsumer(options);
+    private readonly ConcurrentDictionary<string, bool> _topicsWithDeliveryTimes = new(StringComparer.Ordinal);
+    private SetupMonitor? _scheduling;
     private bool _mayListOffsets = true;
 
-    internal HandlerSetup CreateSetup(ILogger log) =>
-        new([this], new Subscription(options.GroupId, options.Topics) { IsQueue = true })
+    internal HandlerSetup CreateSetup(ILogger log)
+    {
+        var (checks, group) = (new SetupChecks(client), options.GroupId);
+        _scheduling = new(client, status, log, ct =>
+            checks.FindUnscheduledTopicAsync(_topicsWithDeliveryTimes.Keys, ct)
+        )
+        {
+            IsAdvisory = true,
+        };
+        return new([this], new Subscription(group, options.Topics) { IsQueue = true })
         {
             StuckAfter = options.ProcessingTimeMax,
             BacklogTimeout = BacklogTimeout,
             Monitors =
             [
-                new(client, status, log, ct => new SetupChecks(client).FindDiscardingQueueAsync(options.GroupId, ct)),
-                new(client, status, log, ct =>
-                    new SetupChecks(client).FindMissingQueueDeadLettersAsync(options.GroupId, ct)
-                ),
-                new(client, status, log, ct => new SetupChecks(client).FindUncommittedReadsAsync(options.GroupId, ct))
-                {
-                    IsAdvisory = true,
-                },
+                new(client, status, log, ct => checks.FindDiscardingQueueAsync(group, ct)),
+                new(client, status, log, ct => checks.FindMissingQueueDeadLettersAsync(group, ct)),
+                new(client, status, log, ct => checks.FindUncommittedReadsAsync(group, ct)) { IsAdvisory = true },
+                _scheduling,
             ],
         };
+    }
 
     public Task ConsumeAsync(CancellationToken stopping) => _consumer.RunAsync(HandleAsync, stopping, shutdownTimeout);
 
@@ -71,7 +80,11 @@ internal sealed class QueueLoop<TKey, TValue>(
 
     public ValueTask DisposeAsync() => _consumer.DisposeAsync();
 
-    private async ValueTask HandleAsync(ShareDelivery<TKey, TValue> delivery, CancellationToken ct) =>
+    private async ValueTask HandleAsync(ShareDelivery<TKey, TValue> delivery, CancellationToken ct)
+    {
+        var hasDeliveryTime = delivery.Record.Headers.GetLast(DeliverAtHeader.Key) is not null;
+        if (hasDeliveryTime && _scheduling is not null && _topicsWithDeliveryTimes.TryAdd(delivery.Record.Topic, true))
+            await _scheduling.CheckNowAsync().ConfigureAwait(false);
         await pipeline
             .RunAsync(
                 _consumer.Processor,
@@ -84,4 +97,5 @@ internal sealed class QueueLoop<TKey, TValue>(
                 ct
             )
             .ConfigureAwait(false);
+    }
 }

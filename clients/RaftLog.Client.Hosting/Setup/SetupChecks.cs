@@ -13,6 +13,7 @@ internal sealed class SetupChecks(RaftLogClient client)
     private const string CreatesDeadLetterTopics = "errors.deadletterqueue.auto.create.topics.enable";
     private const string QueueIsolation = "share.isolation.level";
     private const string QueueDeliveries = "share.delivery.count.limit";
+    private const string Scheduling = "raftlog.share.scheduling.enable";
 
     /// <summary>A retention that is set on the topic itself is a deliberate choice.</summary>
     internal async Task<string?> FindExpiringDeadLettersAsync(string topic, CancellationToken ct) =>
@@ -88,6 +89,21 @@ internal sealed class SetupChecks(RaftLogClient client)
             is { Value: "read_uncommitted", IsOverridden: false }
             ? $"queue {groupId} also gets the records of aborted transactions, such as an outbox's. Set {QueueIsolation} on the group: read_committed skips them"
             : null;
+
+    /// <summary>Finds a topic that ignores the delivery times of its records.</summary>
+    /// <param name="topics">The topics that have such records.</param>
+    /// <param name="ct">Cancels the check.</param>
+    internal async Task<string?> FindUnscheduledTopicAsync(IEnumerable<string> topics, CancellationToken ct)
+    {
+        foreach (var topic in topics)
+        {
+            var configs = await client.Admin.DescribeTopicConfigAsync(topic, ct).ConfigureAwait(false);
+            if (!bool.TryParse(configs.GetValueOrDefault(Scheduling).Value, out var isEnabled) || !isEnabled)
+                return $"topic {topic} has no scheduling, so its records are delivered before their DeliverAt time. Set {Scheduling}=true on the topic";
+        }
+
+        return null;
+    }
 
     /// <summary>
     /// Finds a topic that no member of the group reads, and whose next record is one of the group's retries.

@@ -151,6 +151,29 @@ public sealed class HandlerSetupTests
     }
 
     [Fact]
+    public async Task A_delivery_time_in_a_topic_without_scheduling_is_reported()
+    {
+        await using var broker = await StartBrokerAsync();
+        await using var client = new RaftLogClient(broker.BootstrapServers);
+        await client.Admin.AlterGroupConfigAsync(
+            "billing",
+            new Dictionary<string, string?>
+            {
+                ["share.auto.offset.reset"] = "earliest",
+                ["share.delivery.count.limit"] = "3",
+            },
+            Ct
+        );
+        await using var producer = client.CreateProducer<string, string>();
+        RecordOptions tomorrow = new() { Headers = [RecordHeaders.DeliverAt(DateTimeOffset.UtcNow.AddDays(1))] };
+        await producer.SendAsync("orders", "key", "reminder", tomorrow, Ct);
+
+        await using var application = await StartQueueAsync(broker.BootstrapServers);
+
+        await application.UntilHealthAsync(HealthStatus.Healthy, "topic orders has no scheduling");
+    }
+
+    [Fact]
     public async Task A_queue_whose_dead_letter_topic_is_missing_is_reported()
     {
         await using var broker = await StartBrokerAsync();
