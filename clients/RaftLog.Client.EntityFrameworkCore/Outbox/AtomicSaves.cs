@@ -9,25 +9,38 @@ internal sealed class AtomicSaves(DbContext context)
     private const string PartialSave =
         "A save with outbox records has failed, and no savepoint has undone it, so the transaction may hold a part of it. Repeat all the work in a new transaction.";
 
-    /// <summary>True while a save uses a transaction that the application has switched off.</summary>
-    private bool _hasForcedTransaction;
+    /// <summary>The application's setting, while a save overrides it.</summary>
+    private AutoTransactionBehavior? _overridden;
     private (Guid Transaction, string Reason)? _doomed;
 
     /// <summary>True while the savepoint of a save is neither released nor rolled back.</summary>
     internal bool HasOpenSavepoint { get; set; }
 
-    internal void ForceTransaction()
+    /// <summary>
+    /// In SQLite, even a single statement gets a transaction. Without WAL, the driver reports success for a statement
+    /// with RETURNING whose implicit commit a reader has blocked (dotnet/efcore#32740), and the relay is such a reader.
+    /// </summary>
+    internal void ForceTransaction(bool hasRecords)
     {
-        if (context.Database.AutoTransactionBehavior != AutoTransactionBehavior.Never)
+        var database = context.Database;
+        if (database.AutoTransactionBehavior == AutoTransactionBehavior.Never && !hasRecords)
             return;
-        context.Database.AutoTransactionBehavior = AutoTransactionBehavior.WhenNeeded;
-        _hasForcedTransaction = true;
+        if (context.IsSqlite())
+            Override(AutoTransactionBehavior.Always);
+        else if (database.AutoTransactionBehavior == AutoTransactionBehavior.Never)
+            Override(AutoTransactionBehavior.WhenNeeded);
+
+        void Override(AutoTransactionBehavior behavior)
+        {
+            _overridden ??= database.AutoTransactionBehavior;
+            database.AutoTransactionBehavior = behavior;
+        }
     }
 
     internal void RestoreTransactionBehavior()
     {
-        if (_hasForcedTransaction)
-            (context.Database.AutoTransactionBehavior, _hasForcedTransaction) = (AutoTransactionBehavior.Never, false);
+        if (_overridden is { } behavior)
+            (context.Database.AutoTransactionBehavior, _overridden) = (behavior, null);
     }
 
     internal void OnSaveFailed()

@@ -149,8 +149,7 @@ internal sealed class PendingRecords(DbContext context)
         if (TakeUndoneSave() is { } undone && !check.IsRepeat)
             CheckEventsAfter(undone);
         _hasCollected = true;
-        if (_records.Count > 0)
-            _atomicSaves.ForceTransaction();
+        _atomicSaves.ForceTransaction(hasRecords: _records.Count > 0);
     }
 
     /// <exception cref="InvalidOperationException">The save repeats a record without its entities.</exception>

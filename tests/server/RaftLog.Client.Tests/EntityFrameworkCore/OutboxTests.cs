@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Transactions;
+using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
@@ -12,6 +13,41 @@ namespace RaftLog.Client.Tests.EntityFrameworkCore;
 public class OutboxTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_save_that_a_reader_blocks_does_not_succeed_in_SQLite_without_WAL(bool isRecord)
+    {
+        Assert.SkipWhen(Scene.HasServer, "Only SQLite has this journal mode.");
+        await using var scene = await Scene.StartAsync();
+        await scene.ExecuteAsync("PRAGMA journal_mode = DELETE");
+        var host = await scene.StartInstanceAsync(static o => o.RunsRelay = false);
+        await using var scope = host.Services.CreateAsyncScope();
+        var shop = scope.ServiceProvider.GetRequiredService<Shop>();
+        shop.Database.SetCommandTimeout(1);
+        ((SqliteConnection)shop.Database.GetDbConnection()).DefaultTimeout = 1;
+        if (isRecord)
+            await shop.AddRecordAsync("orders", "k", "v", ct: Ct);
+        else
+            shop.Add(new Effect { Text = "alone" });
+
+        await using (var other = new SqliteConnection(shop.Database.GetConnectionString()))
+        {
+            await other.OpenAsync(Ct);
+            await using var query = new SqliteCommand("SELECT name FROM sqlite_master", other);
+            await using var reader = await query.ExecuteReaderAsync(Ct);
+            Assert.True(await reader.ReadAsync(Ct));
+
+            var failure = await Assert.ThrowsAnyAsync<Exception>(() => shop.SaveChangesAsync(Ct));
+
+            Assert.Contains("database is locked", failure.GetBaseException().Message, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(1, await shop.SaveChangesAsync(Ct));
+        Assert.Equal(1, await scene.CountAsync("RaftLogOutbox") + await shop.Effects.CountAsync(Ct));
+        Assert.Equal(AutoTransactionBehavior.WhenNeeded, shop.Database.AutoTransactionBehavior);
+    }
 
     [Fact]
     public async Task Only_committed_records_are_published_and_each_commit_wakes_the_relay()
