@@ -80,7 +80,7 @@ public sealed class RaftLogClient : IAsyncDisposable
             options.PartitionBytesMax,
             options.Isolation
         );
-        var reader = new Reader<TKey, TValue>(Core, topic, limits, keys, values);
+        var reader = new Reader<TKey, TValue>(Core, topic, limits, keys, SerdeChecks.WarnOfCase(values, Options));
         Core.Register(reader);
         return reader;
     }
@@ -98,7 +98,7 @@ public sealed class RaftLogClient : IAsyncDisposable
         var keys = options.KeyDeserializer ?? Serdes.Default<TKey>(nameof(options.KeyDeserializer));
         var values = options.ValueDeserializer ?? Serdes.Default<TValue>(nameof(options.ValueDeserializer));
         SerdeChecks.LogProblems(Options, isWriting: false, keys, values);
-        var consumer = new Consumer<TKey, TValue>(Core, settings, keys, values);
+        var consumer = new Consumer<TKey, TValue>(Core, settings, keys, SerdeChecks.WarnOfCase(values, Options));
         Core.Register(consumer);
         return consumer;
     }

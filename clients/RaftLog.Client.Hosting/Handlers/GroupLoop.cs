@@ -1,6 +1,7 @@
 using RaftLog.Client.Consuming;
 using RaftLog.Client.Hosting.Health;
 using RaftLog.Client.Processing;
+using RaftLog.Client.Serialization;
 using RaftLog.Records;
 
 namespace RaftLog.Client.Hosting.Handlers;
@@ -52,7 +53,7 @@ internal sealed class GroupLoop<TKey, TValue> : IHandlerLoop
             Consumer = _consumer,
             Processor = new RecordProcessor<TKey, TValue>(
                 Options.KeyDeserializer,
-                Options.ValueDeserializer,
+                SerdeChecks.WarnOfCase(Options.ValueDeserializer, client.Options),
                 new ConsumerTelemetry(client.Options, Options.GroupId),
                 handler.Status
             ),

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -43,6 +44,46 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> type, JsonWriterOptions write
             Failure.Mark(e, FailureKind.Malformed);
             throw;
         }
+    }
+
+    /// <summary>
+    /// Finds a property that is ignored because of its case. A producer uses one naming policy, so the search ends at
+    /// the first known property.
+    /// </summary>
+    /// <param name="data">JSON that this serde has read.</param>
+    internal (string Written, string Declared)? FindCaseMismatch(ReadOnlySpan<byte> data)
+    {
+        if (type is not { Kind: JsonTypeInfoKind.Object, Options.PropertyNameCaseInsensitive: false })
+            return null;
+        var reader = new Utf8JsonReader(
+            data,
+            new()
+            {
+                AllowTrailingCommas = true,
+                CommentHandling = JsonCommentHandling.Skip,
+                MaxDepth = type.Options.MaxDepth,
+            }
+        );
+        if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject)
+            return null;
+        for (; reader.Read() && reader.TokenType == JsonTokenType.PropertyName; reader.Skip())
+        {
+            for (var i = 0; i < type.Properties.Count; i++)
+            {
+                if (reader.ValueTextEquals(type.Properties[i].Name))
+                    return null;
+            }
+
+            // GetString would throw for invalid UTF-8, which the deserializer ignores in an unknown name.
+            var written = Encoding.UTF8.GetString(reader.ValueSpan);
+            foreach (var property in type.Properties)
+            {
+                if (property.Name.Equals(written, StringComparison.OrdinalIgnoreCase))
+                    return (written, property.Name);
+            }
+        }
+
+        return null;
     }
 
     /// <summary>Returns whether the contract or the deployment is wrong, which fails valid records too.</summary>

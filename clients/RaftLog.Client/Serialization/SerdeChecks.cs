@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 
 namespace RaftLog.Client.Serialization;
@@ -29,6 +30,13 @@ internal static partial class SerdeChecks
     internal static ISerializer<T> WarnOfNull<T>(ISerializer<T> serializer, RaftLogClientOptions options) =>
         serializer is MemorySerde ? (ISerializer<T>)(object)new NullWarning(LoggerOf(options)) : serializer;
 
+    /// <summary>
+    /// Makes the built-in JSON deserializer warn of a property name in another case. Returns any other as it is.
+    /// </summary>
+    [return: NotNullIfNotNull(nameof(deserializer))]
+    internal static IDeserializer<T>? WarnOfCase<T>(IDeserializer<T>? deserializer, RaftLogClientOptions options) =>
+        deserializer is JsonSerde<T> json ? new CaseWarning<T>(json, LoggerOf(options)) : deserializer;
+
     private static ILogger LoggerOf(RaftLogClientOptions options) =>
         options.LoggerFactory.CreateLogger("RaftLog.Client.Serialization");
 
@@ -41,6 +49,36 @@ internal static partial class SerdeChecks
         "Null or default ReadOnlyMemory<byte> sent to {Topic}. It is written as empty, so it is neither a tombstone nor a missing key. To send null, use byte[] or ReadOnlyMemory<byte>?"
     )]
     private static partial void NullMemory(ILogger logger, string topic);
+
+    [LoggerMessage(
+        42,
+        LogLevel.Warning,
+        "JSON property \"{Written}\" in {Topic} is ignored, so {Type}.{Declared} keeps its default. Names are case-sensitive: for camelCase, pass options with JsonSerializerDefaults.Web to Serdes.Json"
+    )]
+    private static partial void CaseMismatch(
+        ILogger logger,
+        string written,
+        string topic,
+        string type,
+        string declared
+    );
+
+    private sealed class CaseWarning<T>(JsonSerde<T> json, ILogger log) : IDeserializer<T>
+    {
+        private int _hasWarned;
+
+        public T Deserialize(ReadOnlySpan<byte> data, in SerializationContext context)
+        {
+            var value = json.Deserialize(data, context);
+            if (
+                _hasWarned == 0
+                && json.FindCaseMismatch(data) is var (written, declared)
+                && Interlocked.Exchange(ref _hasWarned, 1) == 0
+            )
+                CaseMismatch(log, written, context.Topic, typeof(T).Name, declared);
+            return value;
+        }
+    }
 
     /// <summary>
     /// A null converts to the same value as <c>ReadOnlyMemory.Empty</c>, which must not delete a key.

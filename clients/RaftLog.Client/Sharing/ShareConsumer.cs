@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using RaftLog.Client.Consuming;
 using RaftLog.Client.Processing;
+using RaftLog.Client.Serialization;
 using RaftLog.Client.Sharing;
 
 namespace RaftLog.Client;
@@ -27,7 +28,8 @@ public sealed class ShareConsumer<TKey, TValue> : IAsyncDisposable
     {
         options.Check();
         (_telemetry, _monitor) = (new ConsumerTelemetry(client.Options, options.GroupId), options.Monitor);
-        Processor = new(options.KeyDeserializer, options.ValueDeserializer, _telemetry, _monitor);
+        var values = SerdeChecks.WarnOfCase(options.ValueDeserializer, client.Options);
+        Processor = new(options.KeyDeserializer, values, _telemetry, _monitor);
         _flow = new ShareFlow(client, options.GroupId, options.Topics, _monitor)
         {
             Capacity = options.MaxConcurrency,

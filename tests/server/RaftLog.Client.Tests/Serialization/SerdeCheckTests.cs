@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using RaftLog.Client.Tests.Brokers;
 
@@ -73,6 +74,35 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
             line.Text.Contains("Line.Discount is a field", StringComparison.Ordinal)
         );
         Assert.Single(logs.Lines, static line => line.Text.Contains("neither a tombstone", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("""{"code":"EUR"}""", false, 1)]
+    [InlineData("""{"source":{"Code":1},"code":"EUR"}""", false, 1)]
+    [InlineData("""{"code":"EUR"}""", true, 0)]
+    [InlineData("""{"Code":"EUR"}""", false, 0)]
+    [InlineData("null", false, 0)]
+    public async Task A_reader_logs_the_first_property_that_it_ignores_for_its_case(
+        string json,
+        bool isWeb,
+        int warnings
+    )
+    {
+        var (logs, ct) = (new RecordingLogs(), TestContext.Current.CancellationToken);
+        await using var client = broker.Connect(o => o.LoggerFactory = logs);
+        var topic = await client.CreateFilledAsync(1, []);
+        await using var producer = client.CreateProducer<string, string>();
+        foreach (var value in (string[])["""{"Code":"USD"}""", json, json])
+            await producer.SendAsync(topic, "k", value, ct: ct);
+        var serde = Serdes.Json<Currency>(isWeb ? new(JsonSerializerDefaults.Web) : JsonSerializerOptions.Default);
+        await using var reader = client.CreateReader<string, Currency>(topic, new() { ValueDeserializer = serde });
+
+        Assert.Equal(3, await reader.ReadAsync(Position.Earliest, Position.End, ct).CountAsync(ct));
+
+        Assert.Equal(
+            warnings,
+            logs.Lines.Count(static line => line.Text.Contains("\"code\"", StringComparison.Ordinal))
+        );
     }
 
     private interface IEvent;
