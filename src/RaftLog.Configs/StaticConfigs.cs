@@ -73,6 +73,9 @@ public sealed class StaticConfigs
             .Registry.Definitions.Where(static definition => !definition.Synonyms.IsEmpty)
             .Concat(BrokerConfigs.Registry.Definitions)
             .Select(static definition => definition.Name);
-        return Spelling.Closest(name, known) is { } suggestion ? $". Did you mean {suggestion}?" : "";
+
+        // By its spelling, retention.hours is closer to retention.bytes than to log.retention.hours.
+        var suggestion = BrokerConfigs.Registry.Find($"log.{name}")?.Name ?? Spelling.Closest(name, known);
+        return suggestion is null ? "" : $". Did you mean {suggestion}?";
     }
 }

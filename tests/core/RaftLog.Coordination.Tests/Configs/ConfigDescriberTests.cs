@@ -241,6 +241,7 @@ public class ConfigDescriberTests
         var statics = StaticConfigs.Create(
             [
                 new("retention.msec", "1"),
+                new("retention.hours", "24"),
                 new("segment.bytes", "x"),
                 new("retention.ms", "5"),
                 new("log.retention.ms", "6"),
@@ -252,6 +253,7 @@ public class ConfigDescriberTests
         Assert.Equal(
             [
                 new("retention.msec", "Unknown config name: retention.msec. Did you mean retention.ms?"),
+                new("retention.hours", "Unknown config name: retention.hours. Did you mean log.retention.hours?"),
                 new("segment.bytes", "Invalid value x for configuration segment.bytes: Not a number of type INT"),
                 new("log.retention.ms", "log.retention.ms is given twice (as log.retention.ms)"),
             ],
