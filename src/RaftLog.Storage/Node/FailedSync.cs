@@ -46,13 +46,16 @@ internal static class FailedSync
 
     /// <summary>
     /// Reads and rewrites the first <c>length</c> bytes, so that their pages are dirty again and the next fsync writes
-    /// them.
+    /// them. Returns false if a block that may exist only in the cache is unreadable. The marker must then stay, and
+    /// nothing in that block counts as durable.
     /// </summary>
-    public static void WriteAgain(IDiskFile file, long length)
+    /// <param name="syncedBytes">The length that an earlier fsync is known to have covered.</param>
+    /// <param name="position">The position of the unreadable block.</param>
+    public static bool TryWriteAgain(IDiskFile file, long length, long syncedBytes, out long position)
     {
         var buffer = new byte[Math.Min(length, 1 << 20)];
         var step = buffer.Length;
-        for (var position = 0L; position < length; )
+        for (position = 0; position < length; )
         {
             var bytes = buffer.AsSpan(0, (int)Math.Min(step, length - position));
             var count = BlockwiseRead.Read(file, bytes, position, out var isComplete);
@@ -60,18 +63,21 @@ internal static class FailedSync
                 break;
             if (!isComplete && step > IDiskFile.BlockBytes)
             {
-                // Continue block by block and skip unreadable blocks. Writing back their placeholder zeros would
-                // destroy the data permanently.
+                // Continue block by block. Writing back the placeholder zeros of an unreadable block would destroy
+                // its data permanently.
                 step = IDiskFile.BlockBytes;
                 continue;
             }
 
             if (isComplete)
                 file.Write(bytes[..count], position);
+            else if (position + count > syncedBytes)
+                return false;
             position += count;
         }
 
         // Also repeat any truncation that may have been lost.
         file.SetLength(length);
+        return true;
     }
 }

@@ -33,17 +33,18 @@ internal sealed class JournalWriter : IDisposable
         {
             // After kill -9, the last records may exist only in the page cache. The broker is about to rely on them, so
             // they are synced below.
+            var length = ((long)content.Slots + 1) * JournalFormat.SlotBytes;
             if (content.HasTornTail)
-                file.SetLength(((long)content.Slots + 1) * JournalFormat.SlotBytes);
+                file.SetLength(length);
             var writer = new JournalWriter(file, content.HeaderCrc, content.Generation, extensionRecords)
             {
                 Slots = content.Slots,
                 _lastCrc = content.LastCrc,
             };
             var hasSyncFailed = FailedSync.IsMarked(disk, path);
-            if (hasSyncFailed)
-                FailedSync.WriteAgain(file, ((long)content.Slots + 1) * JournalFormat.SlotBytes);
-            writer.ExtendFor(((long)content.Slots + 1) * JournalFormat.SlotBytes);
+            if (hasSyncFailed && !FailedSync.TryWriteAgain(file, length, syncedBytes: 0, out var position))
+                throw new DiskException(DiskFailure.Io, path, $"read error at byte {position}. {BlockwiseRead.Advice}");
+            writer.ExtendFor(length);
             FailedSync.Sync(disk, path, file);
             if (hasSyncFailed)
                 FailedSync.Clear(disk, path);

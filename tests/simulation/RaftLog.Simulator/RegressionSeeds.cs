@@ -112,6 +112,8 @@ internal static class RegressionSeeds
         (5000000104031080, 20_000),
         // A segment's creation fails before its folder is synced, and the replica reopens with a corrupt range.
         (5178853674000364, 20_000),
+        // After a failed fsync, read errors keep recovery from rewriting the cached entries.
+        (6046687649000259, 20_000),
     ];
 
     /// <summary>Seeds whose two runs once differed.</summary>

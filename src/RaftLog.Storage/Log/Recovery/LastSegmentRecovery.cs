@@ -53,6 +53,12 @@ internal sealed class LastSegmentRecovery(
 
     private IDisk Disk => files.Disk;
 
+    /// <summary>The length that the checkpoint proves durable. A repair may have moved the entries since.</summary>
+    private long SyncedBytes =>
+        _synced is { } synced && synced.SegmentFirstIndex == segment.FirstIndex && !segment.IsRewritten
+            ? synced.Position
+            : 0;
+
     /// <summary>
     /// True if neither the segment's header nor any entry is readable. The header was synced before the first entry, so
     /// this is not a torn write, and other replicas must resend the entries.
@@ -106,8 +112,8 @@ internal sealed class LastSegmentRecovery(
         // After a process crash, readable data may exist only in the page cache. Sync it, because it counts as durable
         // from here on.
         var hasSyncFailed = HasFailed || FailedSync.IsMarked(Disk, path);
-        if (hasSyncFailed)
-            FailedSync.WriteAgain(file, end);
+        if (hasSyncFailed && !FailedSync.TryWriteAgain(file, end, SyncedBytes, out var unreadable))
+            return IsUnreadable(Content.End with { Position = unreadable });
         if (!isKnownSynced || hasSyncFailed)
             FailedSync.Sync(Disk, path, file);
         if (hasSyncFailed)

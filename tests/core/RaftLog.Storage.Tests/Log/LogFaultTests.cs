@@ -375,6 +375,36 @@ public class LogFaultTests
         }
     }
 
+    [Fact]
+    public void Entries_that_open_after_a_failed_fsync_and_read_errors_survive_a_power_cut()
+    {
+        var opened = 0;
+        for (var run = 0; run < 200; run++)
+        {
+            var disk = new SimulatedDisk((ulong)run);
+            var failed = new LogHarness(disk);
+            failed.AppendData(1);
+            failed.Flush();
+            failed.AppendData(1);
+            disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log"));
+            failed.Flush();
+            Assert.Single(failed.Failures);
+            disk.Inject(new SimulatedFault(DiskOperation.Read, ".log", Skip: run % 10, Times: 8));
+
+            var reopened = new LogHarness(disk, tolerance: CorruptionTolerance.KeepTail).Log;
+            disk.HealFaults();
+            if (reopened.Corruption is not null)
+                reopened = new LogHarness(disk).Log;
+            else
+                opened++;
+            disk.Crash(CrashMode.LosingAllUnsynced);
+
+            Assert.Equal(reopened.LastIndex, new LogHarness(disk).Log.LastIndex);
+        }
+
+        Assert.InRange(opened, 1, 199);
+    }
+
     /// <summary>
     /// A stale marker would make a later segment of the same name look incomplete, even after a clean shutdown.
     /// </summary>

@@ -93,6 +93,32 @@ public sealed class StateJournalTests
     }
 
     [Fact]
+    public void A_vote_that_opens_after_a_failed_fsync_and_read_errors_survives_a_power_cut()
+    {
+        for (var run = 0; run < 100; run++)
+        {
+            var (disk, scheduler) = (NewDisk(), new ManualFlushScheduler());
+            using (var failed = Open(disk, scheduler))
+            {
+                for (var group = 0; group <= run / 5; group++)
+                    failed.Save(Group(group), State(1, vote: 1));
+                disk.Inject(new SimulatedFault(DiskOperation.SyncData, StateJournal.Path));
+                scheduler.FlushAll();
+            }
+
+            disk.Inject(new SimulatedFault(DiskOperation.Read, StateJournal.Path, Skip: run % 5, Times: 8));
+            StateJournal? reopened = null;
+            _ = Record.Exception(() => reopened = Open(disk, scheduler));
+            disk.HealFaults();
+            var votes = (reopened ?? Open(disk, scheduler)).ListReplicas().Count;
+            disk.Crash(CrashMode.LosingAllUnsynced);
+
+            using var recovered = Open(disk, scheduler);
+            Assert.Equal((run / 5 + 1, votes), (votes, recovered.ListReplicas().Count));
+        }
+    }
+
+    [Fact]
     public void A_thousand_votes_cost_one_sync()
     {
         var (disk, scheduler) = (NewDisk(), new ManualFlushScheduler());
