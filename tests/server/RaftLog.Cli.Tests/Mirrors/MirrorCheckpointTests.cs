@@ -85,8 +85,7 @@ public class MirrorCheckpointTests
         await pair.CreateAsync("orders", records: 3);
         await pair.CreateAsync("scratch", records: 1);
         await pair.MirrorAsync();
-        await pair.AtSource.DoAsync("topic delete scratch --yes");
-        await pair.CreateAsync("scratch", records: 0);
+        await pair.RecreateAtSourceAsync("scratch", records: 0);
         await pair.AwaitProblemAsync("recreated");
         await pair.CommitAtSourceAsync("billing", "orders", 2);
 

@@ -168,6 +168,16 @@ internal sealed class MirrorPair(LiveCluster source, LiveCluster target) : IAsyn
         }
     }
 
+    /// <summary>
+    /// Lets the mirror notice the deletion first. Otherwise it may compare the logs by name, and report a divergence.
+    /// </summary>
+    internal async Task RecreateAtSourceAsync(string topic, int records)
+    {
+        await AtSource.DoAsync($"topic delete {topic} --yes");
+        await AwaitProblemAsync("deleted");
+        await CreateAsync(topic, records: records);
+    }
+
     /// <summary>Waits until <c>mirror status</c> reports a problem, and returns the resources that have it.</summary>
     internal async Task<string[]> AwaitProblemAsync(string code)
     {

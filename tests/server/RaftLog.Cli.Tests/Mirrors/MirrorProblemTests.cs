@@ -290,7 +290,7 @@ public class MirrorProblemTests
         await pair.MirrorAsync();
         var copied = await MirrorPair.ReadAsync(pair.Target, "orders");
 
-        await RecreateAtSourceAsync(pair, "orders");
+        await pair.RecreateAtSourceAsync("orders", records: 5);
 
         Assert.Equal(["orders-0"], await pair.AwaitProblemAsync("recreated"));
         Assert.Contains(
@@ -328,7 +328,7 @@ public class MirrorProblemTests
         await using var pair = await MirrorPair.StartAsync();
         await pair.CreateAsync("orders", records: 2);
         await pair.MirrorAsync();
-        await RecreateAtSourceAsync(pair, "orders");
+        await pair.RecreateAtSourceAsync("orders", records: 5);
         await pair.AwaitProblemAsync("recreated");
         await pair.Source.Cluster[1].CrashAsync();
         await pair.AwaitProblemAsync("unreachable");
@@ -493,13 +493,6 @@ public class MirrorProblemTests
     }
 
     /// <summary>A mirror that has not yet seen the deletion may report <c>diverged</c> instead.</summary>
-    private static async Task RecreateAtSourceAsync(MirrorPair pair, string topic)
-    {
-        await pair.AtSource.DoAsync($"topic delete {topic} --yes");
-        await pair.AwaitProblemAsync("deleted");
-        await pair.CreateAsync(topic, records: 5);
-    }
-
     private static AclRule DenyRead(string topic) =>
         new(MirrorPair.Principal, AclOperation.Read, AclResource.Topic, topic) { Permission = AclPermission.Deny };
 }
