@@ -45,7 +45,7 @@ part_simulator() {
   local model regression early=true
   for regression in 90 766 933 823549750; do run "share groups, seed $regression" "$simulator" shares --seed $regression --events 10000; done
   for regression in 1009884953 157702693; do run "full disks, seed $regression" "$simulator" disks --seed $regression; done
-  for regression in 47341209 188134654 233106433; do
+  for regression in 47341209 188134654 233106433 138065857; do
     run "holders of full disks, seed $regression" "$cluster_simulator" disks --seed $regression
   done
   for regression in 829749922 953083848 984127426; do run "backups, seed $regression" "$cluster_simulator" backups --seed $regression; done

@@ -72,7 +72,7 @@ internal sealed partial class RaftReplica : ILogAppender, IRepairActions, ILogOb
         _sender = new(id, Log, _entries, services.Transport);
         _hardState = new(Node, recovered, settings.AcksFromMemory, services.Journal, Pump, Send, StorageFailed);
         _durability = new(Store, _hardState, services.MemoryModeLogs);
-        Backlog = new(Node, Log, services.Admission, services.Disk, logger);
+        Backlog = new(Node, Log, services.Admission, services.Disk, services.Options.InFlightBytesMax, logger);
         Commands = new(Log, Pump, this, Backlog, services.Admission, services.Payloads);
         Reads = new(Node, Log, Pump);
         Members = new(Node, liveness);

@@ -13,6 +13,7 @@ internal sealed class WriteBacklog(
     ReplicatedLog log,
     DiskAdmission admission,
     DiskMonitor disk,
+    long inFlightBytesMax,
     ILogger logger
 )
 {
@@ -41,11 +42,11 @@ internal sealed class WriteBacklog(
     {
         // The leader stops sending after the next heartbeat, but a replica that catches up can fill a disk sooner.
         // Entries that let the replica delete its log are exempt.
-        var isCatchingUp = entries is [.., var last] && last.LastIndex <= leaderCommit && !log.IsTrimmedWhole;
+        var isCatchingUp = IsCatchUp(entries, leaderCommit) && !log.IsTrimmedWhole;
         var room = isCatchingUp ? admission.BytesAboveCritical : long.MaxValue;
         var (bytes, count) = (0L, 0);
         for (; count < entries.Length && bytes <= room; count++)
-            bytes += entries[count].Kind == EntryKind.Data ? entries[count].PayloadLength : 0;
+            bytes += DataBytesOf(entries[count]);
         entries = entries[..count];
         if (bytes == 0)
             return true;
@@ -101,5 +102,24 @@ internal sealed class WriteBacklog(
     {
         if (_stallCause is not null)
             log.Store.RetryAfterDiskFull();
+    }
+
+    private static int DataBytesOf(in LogEntry entry) => entry.Kind == EntryKind.Data ? entry.PayloadLength : 0;
+
+    /// <summary>
+    /// Returns true unless the space below the critical threshold is budgeted for the entries. That budget covers
+    /// uncommitted entries, and the committed entries before them that can have been in flight together.
+    /// </summary>
+    private bool IsCatchUp(ReadOnlySpan<LogEntry> entries, LogIndex leaderCommit)
+    {
+        var committedBytes = 0L;
+        foreach (ref readonly var entry in entries)
+        {
+            if (entry.LastIndex > leaderCommit)
+                return committedBytes > inFlightBytesMax;
+            committedBytes += DataBytesOf(entry);
+        }
+
+        return true;
     }
 }
