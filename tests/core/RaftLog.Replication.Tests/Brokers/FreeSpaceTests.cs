@@ -55,6 +55,39 @@ public sealed class FreeSpaceTests
         cluster.RunUntil(() => cluster[3].Partition().Status.HighWatermark.Value == 4, 5000, "the catch-up");
     }
 
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(16, true)]
+    public void A_follower_goes_below_the_critical_threshold_only_for_records_that_were_in_flight_together(
+        int recordsInFlightMax,
+        bool isAccepted
+    )
+    {
+        const int Committed = 15;
+        var options = new ReplicationOptions
+        {
+            FreeDiskBytesMin = MinimumBytes,
+            InFlightBytesMax = recordsInFlightMax * RecordBytes,
+        };
+        using var cluster = LedByBrokerOne(new() { RetentionMs = -1 }, options: options);
+        LeaveFree(cluster, MinimumBytes + RecordBytes, 3);
+        cluster.Cut(1, 3);
+        Write(cluster, Committed);
+        cluster[2].Flushes = false;
+        var uncommitted = new RecordingProduceObserver();
+        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, uncommitted, 0);
+
+        cluster.Heal();
+        cluster.Run(500);
+
+        Assert.Equal(isAccepted, uncommitted.Has(0));
+        Assert.InRange(
+            cluster[3].Partition().Status.HighWatermark.Value,
+            isAccepted ? Committed + 1 : 1,
+            isAccepted ? Committed + 1 : Committed - 1
+        );
+    }
+
     [Fact]
     public void A_trim_frees_a_full_follower_that_is_far_behind()
     {
@@ -146,10 +179,11 @@ public sealed class FreeSpaceTests
     private static ReplicationTestCluster LedByBrokerOne(
         PartitionSettings settings,
         int nodes = 3,
-        bool hasWitness = false
+        bool hasWitness = false,
+        ReplicationOptions? options = null
     )
     {
-        var cluster = new ReplicationTestCluster(nodes, Options);
+        var cluster = new ReplicationTestCluster(nodes, options ?? Options);
         foreach (var node in cluster.Nodes)
         {
             using var ballast = node.Disk.Open("ballast", Storage.Disks.DiskOpenMode.CreateNew);
