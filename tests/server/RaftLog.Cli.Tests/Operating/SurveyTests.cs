@@ -1,5 +1,8 @@
+using RaftLog.Admin.Health;
 using RaftLog.Admin.Planning;
+using RaftLog.Admin.Status;
 using RaftLog.Cli.Clusters;
+using RaftLog.Cli.Clusters.Maintenance;
 using RaftLog.Primitives;
 
 namespace RaftLog.Cli.Tests.Operating;
@@ -151,6 +154,31 @@ public class SurveyTests
             StringComparison.Ordinal
         );
         Assert.Equal("voterBehind", Assert.Single(new Diagnosis(ill).Findings).Code);
+    }
+
+    [Theory]
+    [InlineData(2, 1)]
+    [InlineData(3, 0)]
+    public void A_restart_check_counts_a_broker_that_the_clients_metadata_omits(int brokers, int unprotected)
+    {
+        BrokerEvidence[] all =
+        [
+            .. Enumerable.Range(1, brokers).Select(static id => new BrokerEvidence(id, IsDown: false, null, [], [])),
+        ];
+        var survey = Survey([1], new PartitionDescription { Leader = 1, Replicas = [1, 2] }) with
+        {
+            Cluster = new() { Brokers = [new() { Id = 1 }, new() { Id = 2 }] },
+            Status = new(
+                1,
+                HasMetadataQuorum: true,
+                [1],
+                null,
+                all,
+                new Dictionary<string, List<PartitionStatusReport>>()
+            ),
+        };
+
+        Assert.Equal(unprotected, RestartSafety.Of(survey, broker: 1).Unprotected.Count);
     }
 
     private static QuorumMember Member(int id) =>
