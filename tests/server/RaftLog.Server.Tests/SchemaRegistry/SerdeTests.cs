@@ -51,6 +51,38 @@ public class SerdeTests : BrokerTest
     }
 
     [Fact]
+    public async Task Json_joins_a_subject_of_confluents_serializer_with_its_latest_version()
+    {
+        using var theirs = new Confluent.SchemaRegistry.CachedSchemaRegistryClient(
+            new Confluent.SchemaRegistry.SchemaRegistryConfig { Url = Broker.SchemaRegistryUrl }
+        );
+        var (order, context) = (
+            new Order("tea"),
+            new Confluent.Kafka.SerializationContext(MessageComponentType.Value, "t")
+        );
+        await new JsonSerializer<Order>(theirs).SerializeAsync(order, context);
+        var rejection = await Assert.ThrowsAsync<SchemaRegistryException>(() =>
+            ProduceAsync("t", new JsonSchemaSerde<Order>(Registry), order)
+        );
+
+        await ProduceAsync(
+            "t",
+            new JsonSchemaSerde<Order>(Registry, new SchemaSerdeOptions { UseLatestVersion = true }),
+            order
+        );
+
+        Assert.Equal(409, rejection.ErrorCode);
+        Assert.Equal(
+            order,
+            await new JsonDeserializer<Order>(theirs).DeserializeAsync(
+                await LastAsync("t", Serdes.ByteArray),
+                false,
+                context
+            )
+        );
+    }
+
+    [Fact]
     [Slow(SlowBecause.Processes)]
     public async Task Records_pass_between_our_serializers_and_confluents_javascript_client()
     {
