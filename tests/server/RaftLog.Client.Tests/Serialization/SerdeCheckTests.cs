@@ -1,7 +1,11 @@
 using System.Numerics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using RaftLog.Client.Hosting;
 using RaftLog.Client.Tests.Brokers;
+using RaftLog.Client.Tests.Hosting;
 
 namespace RaftLog.Client.Tests.Serialization;
 
@@ -105,6 +109,71 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
         );
     }
 
+    [Theory]
+    [InlineData("consumer")]
+    [InlineData("share consumer")]
+    [InlineData("hosted handler")]
+    public async Task Every_kind_of_consumer_logs_a_property_that_it_ignores_for_its_case(string kind)
+    {
+        var (logs, ct) = (new RecordingLogs(), TestContext.Current.CancellationToken);
+        await using var client = broker.Connect(o => o.LoggerFactory = logs);
+        var topic = await client.CreateFilledAsync(1, []);
+        await client.Admin.AlterGroupConfigAsync(
+            topic,
+            new Dictionary<string, string?> { ["share.auto.offset.reset"] = "earliest" },
+            ct
+        );
+        await using var producer = client.CreateProducer<string, string>();
+        await producer.SendAsync(topic, "k", """{"code":"EUR"}""", ct: ct);
+        var serde = Serdes.Json<Currency>();
+
+        switch (kind)
+        {
+            case "consumer":
+                await client
+                    .CreateConsumer<string, Currency>(
+                        new()
+                        {
+                            GroupId = topic,
+                            Topics = [topic],
+                            ValueDeserializer = serde,
+                        }
+                    )
+                    .ReadAsync(ct)
+                    .FirstAsync(ct);
+                break;
+            case "share consumer":
+                await client
+                    .CreateShareConsumer<string, Currency>(
+                        new()
+                        {
+                            GroupId = topic,
+                            Topics = [topic],
+                            ValueDeserializer = serde,
+                        }
+                    )
+                    .ReadAsync(ct)
+                    .FirstAsync(ct);
+                break;
+            default:
+                var handled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                await using (
+                    await Application.StartAsync(broker.Proxy.Address, shutdownTime: null, raftLog =>
+                        raftLog
+                            .AddHandler<CurrencyHandler, string, Currency>(o =>
+                                (o.GroupId, o.Topics, o.ValueDeserializer) = (topic, [topic], serde)
+                            )
+                            .Services.AddSingleton(handled)
+                            .AddSingleton<ILoggerProvider>(logs)
+                    )
+                )
+                    await handled.Task.WaitAsync(ct);
+                break;
+        }
+
+        Assert.Single(logs.Lines, static line => line.Text.Contains("\"code\"", StringComparison.Ordinal));
+    }
+
     private interface IEvent;
 
     private sealed class Opened(int id) : IEvent
@@ -178,6 +247,15 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
     private sealed class Address
     {
         public string City { get; set; } = "";
+    }
+
+    private sealed class CurrencyHandler(TaskCompletionSource handled) : IRecordHandler<string, Currency>
+    {
+        public ValueTask HandleAsync(ConsumedRecord<string, Currency> record, CancellationToken ct)
+        {
+            handled.TrySetResult();
+            return ValueTask.CompletedTask;
+        }
     }
 
     private sealed record Currency(string Code);
