@@ -18,6 +18,19 @@ internal sealed class GroupsClaim(string name, ILogger logger)
     /// <returns>The groups' principals, or the reason to reject the token.</returns>
     internal (ImmutableArray<string> Groups, string? Problem) Read(JsonWebToken token, string user)
     {
+        try
+        {
+            return Decode(token, user);
+        }
+        catch (InvalidOperationException)
+        {
+            return ([], $"its token's claim {name} is not valid Unicode");
+        }
+    }
+
+    /// <exception cref="InvalidOperationException">A nested string has half of a surrogate pair.</exception>
+    private (ImmutableArray<string> Groups, string? Problem) Decode(JsonWebToken token, string user)
+    {
         var values = ValuesAt(JsonElement.Parse(Base64UrlEncoder.DecodeBytes(token.EncodedPayload)), name);
         List<JsonElement> items =
         [

@@ -117,6 +117,8 @@ internal sealed class OAuthTokenValidator : IDisposable
         // Reject any token with a "crit" header, because the broker supports no JWS extensions (RFC 7515 §4.1.11).
         if (read.TryGetHeaderValue<object>("crit", out _))
             return Reject("its token has a critical header, which is not supported");
+        if (!CanDecodeClaims(read))
+            return Reject("its token has a claim that is not valid Unicode");
         if (!read.Claims.Any(IsOwnAudience))
             return Reject(AudienceProblem(read));
         if (NameOf(read) is not { } name)
@@ -156,6 +158,20 @@ internal sealed class OAuthTokenValidator : IDisposable
         catch (Exception e) when (e is ArgumentException or FormatException)
         {
             return null;
+        }
+    }
+
+    /// <summary>The JWT library decodes the strings in an array only when the claims are first listed.</summary>
+    private static bool CanDecodeClaims(JsonWebToken token)
+    {
+        try
+        {
+            _ = token.Claims;
+            return true;
+        }
+        catch (InvalidOperationException)
+        {
+            return false;
         }
     }
 

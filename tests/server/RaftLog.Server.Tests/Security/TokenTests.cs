@@ -199,6 +199,23 @@ public sealed class TokenTests : IDisposable
     }
 
     [Theory]
+    [InlineData("""["\ud800"]""", "its token has a claim that is not valid Unicode")]
+    [InlineData("""{"roles":["\ud800"]}""", "its token's claim realm.roles is not valid Unicode")]
+    [InlineData("""{"unused":["\ud800"]}""", "")]
+    public async Task A_signed_token_is_rejected_if_a_string_that_is_read_cannot_be_decoded(
+        string realm,
+        string problem
+    )
+    {
+        WriteKeys(Key);
+        var options = Options();
+        options.GroupsClaim = "realm.roles";
+        using var rules = Open(options);
+
+        Assert.Equal(problem, (await rules.AuthenticateAsync(Token(more: $"\"realm\":{realm},"))).Problem);
+    }
+
+    [Theory]
     [InlineData("""{"keys":[]}""")]
     [InlineData(
         """{"keys":[{"kty":"oct","use":"sig","kid":"1","k":"c2VjcmV0LXNlY3JldC1zZWNyZXQtc2VjcmV0LXNlY3JldA"}]}"""
