@@ -23,8 +23,8 @@ internal sealed record RecoveredReplica(PartitionLog Log, RestoredState Restored
     internal IReadOnlyList<LogCorruption> SkippedRanges { get; init; } = [];
 
     /// <summary>
-    /// True if the log is closed only because it may hide a membership change. An unclean election replaces the
-    /// membership, and so may choose this log.
+    /// True if the log is closed only because it may hide a term or a membership change. An unclean election leaves
+    /// no other voter, and so may choose this log.
     /// </summary>
     internal bool IsElectable { get; init; }
 

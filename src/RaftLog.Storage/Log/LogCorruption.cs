@@ -34,6 +34,12 @@ public sealed record LogCorruption(CorruptionKind Kind, string Path, long Positi
     /// <summary>True if the corrupt range contains records.</summary>
     public bool HidesRecords => EndOffset > Offset;
 
+    /// <summary>
+    /// The last term whose start is certain, or null if the terms of the corrupt entries are. The range may hide the
+    /// start of any later term.
+    /// </summary>
+    internal Term? LastCertainTerm { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() =>
         $"{Path} at byte {Position} (index {Index}): {Problem}{(HidesRecords ? $"; offsets {Offset} to {EndOffset - 1} cannot be read" : "")}";

@@ -40,6 +40,11 @@ public sealed record RecoveredLog
     public LogCorruption? UnreadableConfiguration { get; init; }
 
     /// <summary>
+    /// The first skipped range that may hide the start of a term, so that the log's terms within it may be wrong.
+    /// </summary>
+    public LogCorruption? RangeHidingTerm { get; init; }
+
+    /// <summary>
     /// The configurations in and after the latest snapshot, by ascending index. The last is in force; a truncation may
     /// revert to the previous one. Empty if the group still has its initial configuration, and may be empty if the log
     /// is corrupt.
@@ -67,6 +72,7 @@ public sealed record RecoveredLog
             HasDiscardedTail = found.HasDiscardedTail,
             MayHideConfiguration = found.MayHideConfiguration,
             UnreadableConfiguration = found.UnreadableConfiguration,
+            RangeHidingTerm = found.RangeHidingTerm,
             Configurations = found.HasReadConfigurations ? found.Configurations : [],
             LatestSnapshot = found.LatestSnapshot,
         };

@@ -114,6 +114,8 @@ internal static class RegressionSeeds
         (5178853674000364, 20_000),
         // After a failed fsync, read errors keep recovery from rewriting the cached entries.
         (6046687649000259, 20_000),
+        // A corrupt header hides the start of a term, and the replica becomes the leader of an empty witness.
+        (10000000965243548, 20_000),
     ];
 
     /// <summary>Seeds whose two runs once differed.</summary>

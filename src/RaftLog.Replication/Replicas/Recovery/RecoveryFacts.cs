@@ -9,6 +9,9 @@ internal readonly record struct RecoveryFacts
 
     internal LatestMembership Membership { get; init; }
 
+    /// <summary>True if corruption may hide the start of a term, so that some entries have assumed terms.</summary>
+    internal bool MayHideTerm { get; init; }
+
     internal KnownPeers Peers { get; init; }
 
     internal MembershipSource Source { get; init; }

@@ -5,7 +5,7 @@ namespace RaftLog.Replication.Replicas.Recovery;
 
 /// <summary>
 /// Decides how a replica is opened, and how far its vote counts. ADR 0043 explains the numbered rows. The safety rule
-/// is that a replica that may have forgotten a vote, an entry or a membership never counts as if it had not.
+/// is that a replica that may have forgotten a vote, an entry, a term or a membership never counts as if it had not.
 /// </summary>
 internal static class RecoveryTable
 {
@@ -36,8 +36,9 @@ internal static class RecoveryTable
                         IsRepairable: true,
                         NeedsEveryEntry: false,
                         Stage: Settled,
-                        Membership: LatestMembership.Corrupt
-                    },
+                        Membership: not LatestMembership.Unreadable
+                    }
+                && MayHideHistory(facts),
         };
     }
 
@@ -46,8 +47,8 @@ internal static class RecoveryTable
         {
             { Stage: Strict or Settled or Emptied } => Use, // 1
             { NeedsEveryEntry: true } => CloseForRepair, // 2
-            { Membership: LatestMembership.Readable } => Replay, // 3
-            { Peers: >= KnownPeers.Copies } => CloseForRepair, // 4
+            { Peers: >= KnownPeers.Copies } when MayHideHistory(facts) => CloseForRepair, // 3
+            { Membership: LatestMembership.Readable } => Replay, // 4
             { Peers: KnownPeers.WithoutCopies, Membership: LatestMembership.Unreadable } => CloseForReadError, // 5
             { Source: MembershipSource.RunningReplica } => Replay, // 6
             { Source: MembershipSource.StaleMetadata } => AwaitMetadata, // 7
@@ -70,6 +71,9 @@ internal static class RecoveryTable
             { Peers: KnownPeers.WithoutCopies, Membership: LatestMembership.Corrupt } => AwaitLeader, // 19
             _ => StayClosed, // 20
         };
+
+    private static bool MayHideHistory(in RecoveryFacts facts) =>
+        facts.MayHideTerm || facts.Membership != LatestMembership.Readable;
 
     private static RecoveryStep GiveUpTail(in RecoveryFacts facts) =>
         facts.Peers >= KnownPeers.Copies ? DiscardTail : ContinueAfterLostTail;

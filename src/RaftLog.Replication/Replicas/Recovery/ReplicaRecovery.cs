@@ -28,8 +28,8 @@ internal sealed class ReplicaRecovery(
     ILogger logger
 )
 {
-    private const string HiddenMembershipAdvice =
-        ". This may hide a membership change, so the replica waits for another replica's copy. If none has one, run 'raftlog partition elect-leader --unclean'";
+    private const string HiddenChangeAdvice =
+        ". This may hide a leader or membership change, so the replica waits for another replica's copy. If none has one, run 'raftlog partition elect-leader --unclean'";
 
     private readonly List<LogCorruption> _skippedRanges = [];
     private readonly RaftConfiguration _initial = RaftConfiguration.Create(voters);
@@ -76,6 +76,7 @@ internal sealed class ReplicaRecovery(
                 _ => LogFault.Corrupt,
             },
             Membership = members.Latest,
+            MayHideTerm = attempt.Recovered.RangeHidingTerm is not null,
             Peers = members.Peers,
             Source = hints.Source,
             IsWitness = IsWitness,
@@ -118,15 +119,11 @@ internal sealed class ReplicaRecovery(
                 return new(RecoveryStage.Settled, recovered, TryRestoreState(recovered));
             case RecoveryStep.CloseForRepair:
                 // Repair the range that keeps the log closed first. Other corruption may need a leader.
-                var hiding = recovered.SkippedRanges.FirstOrDefault(static range => range.MayHideConfiguration)
+                var hiding = recovered.RangeHidingTerm
+                    ?? recovered.SkippedRanges.FirstOrDefault(static range => range.MayHideConfiguration)
                     ?? corruption;
                 attempt.Log.Repairer.CloseLog(
-                    state.MayLackEntries
-                        ? hiding with
-                        {
-                            Problem = hiding.Problem + HiddenMembershipAdvice,
-                        }
-                        : corruption
+                    state.MayLackEntries ? hiding with { Problem = hiding.Problem + HiddenChangeAdvice } : corruption
                 );
                 return attempt with { Stage = RecoveryStage.Settled };
             case RecoveryStep.CloseForReadError:

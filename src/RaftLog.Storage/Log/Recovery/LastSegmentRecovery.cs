@@ -249,10 +249,10 @@ internal sealed class LastSegmentRecovery(
                 EndOffset = next.Offset,
                 MayHideConfiguration = CorruptRangeFinder.MayHideConfiguration(reader, file, bad, next),
                 IsUnreadable = hasUnreadable,
+                LastCertainTerm = SkippedTerms.Recover(Content, reader, file, next, _terms),
             }
         );
         (Corruption, BytesTruncated) = (null, 0);
-        SkippedTerms.Recover(Content, reader, file, next, _terms);
         Content.SkipTo(next, isFound: !reader.HasEntry);
         return true;
     }

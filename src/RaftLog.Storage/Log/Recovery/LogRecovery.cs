@@ -56,6 +56,8 @@ internal sealed class LogRecovery(
 
     public LogCorruption? UnreadableConfiguration => _terms.UnreadableConfiguration(_skippedRanges);
 
+    public LogCorruption? RangeHidingTerm => _terms.RangeHidingTerm(_skippedRanges);
+
     /// <summary>False if strict recovery has stopped at corruption, and so may have missed any configuration.</summary>
     public bool HasReadConfigurations =>
         Corruption is null || HasUnreadableEnd || tolerance != CorruptionTolerance.None;

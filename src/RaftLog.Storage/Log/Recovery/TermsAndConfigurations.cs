@@ -118,6 +118,10 @@ internal sealed class TermsAndConfigurations(SegmentFiles files, CorruptionToler
             }
             : null;
 
+    /// <summary>Returns the first range whose entries have assumed terms, or null.</summary>
+    public LogCorruption? RangeHidingTerm(List<LogCorruption> skippedRanges) =>
+        skippedRanges.Find(range => range.LastCertainTerm < Epochs.TermAt(range.NextIndex));
+
     private IEnumerable<LogCorruption> RangesHidingConfiguration(List<LogCorruption> skippedRanges) =>
         skippedRanges
             .Where(static range => range.MayHideConfiguration)

@@ -128,8 +128,8 @@ internal static class SegmentScan
                     );
                 var until = end ?? reader.Following with { Position = segment.WrittenBytes };
                 var (corruption, nextIntact) = rangeFinder.Examine(segment, file, reader, known: null, until);
-                skippedRanges?.Add(corruption);
-                SkippedTerms.Recover(content, reader, file, nextIntact ?? until, terms);
+                var certain = SkippedTerms.Recover(content, reader, file, nextIntact ?? until, terms);
+                skippedRanges?.Add(corruption with { LastCertainTerm = certain });
                 content.SkipTo(nextIntact ?? until, isFound: nextIntact is not null && !reader.HasEntry);
                 if (nextIntact is null)
                     return content;

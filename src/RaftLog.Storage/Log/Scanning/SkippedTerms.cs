@@ -25,7 +25,10 @@ internal static class SkippedTerms
     /// <param name="known">
     /// The start of each term according to other sources, mainly the segment's index file. May be incomplete.
     /// </param>
-    public static void Recover(
+    /// <returns>
+    /// Null if the terms are certain. Otherwise the last term whose start is certain; the range may hide a later one.
+    /// </returns>
+    public static Term? Recover(
         SegmentContent content,
         SegmentReader reader,
         IDiskFile file,
@@ -37,7 +40,7 @@ internal static class SkippedTerms
         {
             // Only the payload is bad.
             content.RecordTerm(reader.Header.Term, reader.Header.Index, reader.Header.BaseOffset);
-            return;
+            return null;
         }
 
         var bad = content.End;
@@ -48,8 +51,11 @@ internal static class SkippedTerms
                 content.RecordTerm(row.Term, row.StartIndex, row.StartOffset);
         }
 
-        if (next > content.LastTerm && TermOf(file, bad, content.LastTerm, next.Value) is { } term)
-            content.RecordTerm(term, bad.Index, bad.Offset);
+        var certain = known.LastTerm > content.LastTerm ? known.LastTerm : content.LastTerm;
+        if (!(next > content.LastTerm) || TermOf(file, bad, content.LastTerm, next.Value) is not var (term, isProved))
+            return certain;
+        content.RecordTerm(term, bad.Index, bad.Offset);
+        return isProved && nextIntact.Index == bad.Index + 1 ? null : certain;
     }
 
     /// <summary>Reads the term of the entry at a position; null if there is no valid entry.</summary>
@@ -64,9 +70,10 @@ internal static class SkippedTerms
 
     /// <summary>
     /// Recovers the term of a corrupt header, which must lie between its neighbours' terms. If only the term field is
-    /// corrupt, the header's CRC identifies the correct value. Returns null if the term cannot be determined.
+    /// corrupt, the header's CRC identifies the correct value. Otherwise the stored term is a guess. Returns null if
+    /// that is out of range.
     /// </summary>
-    private static Term? TermOf(IDiskFile file, in SparseRow bad, Term min, Term max)
+    private static (Term Term, bool IsProved)? TermOf(IDiskFile file, in SparseRow bad, Term min, Term max)
     {
         Span<byte> header = stackalloc byte[EntryHeader.Length];
         if (BlockwiseRead.Read(file, header, bad.Position, out _) < header.Length)
@@ -76,9 +83,9 @@ internal static class SkippedTerms
         {
             BinaryPrimitives.WriteInt32LittleEndian(header[EntryHeader.TermPosition..], term);
             if (EntryHeader.IsChainedTo(header, bad.Chain))
-                return new Term(term);
+                return (new Term(term), true);
         }
 
-        return written >= min && written <= max ? written : null;
+        return written >= min && written <= max ? (written, false) : null;
     }
 }

@@ -7,7 +7,7 @@ namespace RaftLog.Replication.Tests.Replicas;
 /// <summary>Checks the rules of ADR 0043 for every combination of facts.</summary>
 public class RecoveryTableTests
 {
-    private const int Flags = 11;
+    private const int Flags = 12;
 
     [Fact]
     public void A_replica_that_may_have_lost_a_vote_or_an_entry_is_no_clean_voter() =>
@@ -48,6 +48,12 @@ public class RecoveryTableTests
         );
 
     [Fact]
+    public void A_log_that_may_hide_a_term_is_used_only_if_no_other_copy_votes() =>
+        Require(
+            static (facts, decision) => decision.Step != Replay || !facts.MayHideTerm || facts.Peers < KnownPeers.Copies
+        );
+
+    [Fact]
     public void Only_a_log_that_was_replayed_or_is_empty_is_used() =>
         Require(
             static (facts, decision) =>
@@ -84,10 +90,11 @@ public class RecoveryTableTests
         Require(static (facts, decision) => facts.Fault != LogFault.LaterFormat || decision.Step == StayClosed);
 
     [Fact]
-    public void A_usable_log_that_shows_its_membership_stays_in_use() =>
+    public void A_usable_log_that_shows_its_membership_and_its_terms_stays_in_use() =>
         Require(
             static (facts, decision) =>
                 facts is not { Fault: LogFault.None, Membership: LatestMembership.Readable, NeedsEveryEntry: false }
+                || facts is { MayHideTerm: true, Peers: >= KnownPeers.Copies }
                 || decision.Step is Use or Replay
         );
 
@@ -100,7 +107,7 @@ public class RecoveryTableTests
         );
 
     [Fact]
-    public void Only_an_unclean_election_can_use_a_log_that_was_closed_for_its_membership() =>
+    public void Only_an_unclean_election_can_use_a_log_that_was_closed_for_what_it_hides() =>
         Require(
             static (facts, decision) =>
                 !decision.IsElectable || (decision is { Step: not Use, IsSuspect: true } && !facts.NeedsEveryEntry)
@@ -140,7 +147,7 @@ public class RecoveryTableTests
         from peers in Enum.GetValues<KnownPeers>()
         from source in Enum.GetValues<MembershipSource>()
         from bits in Enumerable.Range(0, 1 << Flags)
-        where fault != LogFault.None || bits < 1024 // An intact log needs no repair.
+        where fault != LogFault.None || bits < 2048 // An intact log needs no repair.
         select new RecoveryFacts
         {
             Stage = stage,
@@ -158,6 +165,7 @@ public class RecoveryTableTests
             AcksFromMemory = (bits & 128) != 0,
             HasOtherVoters = (bits & 256) != 0,
             LacksReportedVoter = (bits & 512) != 0,
-            IsRepairable = (bits & 1024) != 0,
+            MayHideTerm = (bits & 1024) != 0,
+            IsRepairable = (bits & 2048) != 0,
         };
 }

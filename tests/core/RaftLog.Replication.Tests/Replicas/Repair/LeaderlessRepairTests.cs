@@ -95,27 +95,68 @@ public sealed class LeaderlessRepairTests
         AssertRepaired(cluster);
     }
 
-    /// <summary>A later configuration keeps the replica open, and its next snapshot lacks the hidden terms.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_corrupt_header_closes_its_replica_only_if_it_may_hide_the_start_of_a_term(bool isNoOp)
+    {
+        using var cluster = WithLeaderChanges();
+        KillAll(cluster);
+        ZeroHeader(cluster[1], isNoOp);
+
+        cluster[1].Start();
+
+        Assert.Equal(isNoOp ? ReplicaHealth.Damaged : ReplicaHealth.Healthy, cluster[1].Partition().Status.Health);
+        cluster[2].Start();
+        cluster[3].Start();
+        AssertRepaired(cluster);
+    }
+
+    [Fact]
+    public void An_unclean_election_reopens_a_log_whose_hidden_term_no_replica_has()
+    {
+        using var cluster = WithLeaderChanges();
+        var (group, name) = (ReplicationTestCluster.Group(), cluster[1].Partition().Name);
+        KillAll(cluster);
+        ZeroHeader(cluster[1], isNoOp: true);
+        cluster[1].Start();
+
+        var found = Assert.Single(cluster[1].Host!.UncleanRecovery.Describe(group, name, Term.Zero));
+        Assert.Equal((false, true), (found.IsCorrupt, found.IsClosed));
+        cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(group, name, new Term(1_000_001));
+        cluster[1].Open(0, [cluster[1].Member], new PartitionSettings());
+
+        cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 3000, "a leader");
+        Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+        Assert.Equal(Batches + 1, cluster[1].Partition().Status.LogEndOffset.Value);
+    }
+
+    /// <summary>A sole voter stays open, and its next snapshot lacks the hidden terms.</summary>
     [Fact]
     public void An_open_replica_keeps_the_terms_that_its_repair_restored()
     {
-        using var cluster = WithLeaderChanges(nodes: 4);
-        var removed = cluster.Nodes.Last(node => node != cluster.Leader());
-        var nodes = cluster.Nodes.Where(node => node != removed).ToList();
-        cluster.Leader()!.Partition().ChangeConfigurationAsync(new RaftConfigurationChange { Remove = [removed.Id] });
-        cluster.Run(500);
+        using var cluster = WithLeaderChanges(nodes: 2);
+        var (voter, learner) = (cluster.Leader()!, cluster.Nodes.Single(node => node != cluster.Leader()));
+        foreach (
+            var change in (RaftConfigurationChange[])
+                [new() { Remove = [learner.Id] }, new() { AddLearners = [learner.Member] }]
+        )
+        {
+            voter.Partition().ChangeConfigurationAsync(change);
+            cluster.Run(500);
+        }
+
         KillAll(cluster);
-        Zero(nodes[0], 5, 14);
+        Zero(voter, 5, 14);
 
-        nodes[0].Start();
-        Assert.Equal(ReplicaHealth.Healthy, nodes[0].Partition().Status.Health);
-        nodes[1].Start();
-        nodes[2].Start();
+        voter.Start();
+        Assert.Equal(ReplicaHealth.Healthy, voter.Partition().Status.Health);
+        learner.Start();
 
-        AssertRepaired(cluster, nodes);
-        nodes[0].Kill(mode: Simulation.CrashMode.LosingAllUnsynced);
-        nodes[0].Start();
-        AssertRepaired(cluster, nodes);
+        AssertRepaired(cluster);
+        voter.Kill(mode: Simulation.CrashMode.LosingAllUnsynced);
+        voter.Start();
+        AssertRepaired(cluster);
     }
 
     /// <summary>The restored replicas are suspect, so an election needs the vote of the corrupt replica.</summary>
@@ -280,6 +321,14 @@ public sealed class LeaderlessRepairTests
         Zero(node, path, from, Locate(node.Disk, FolderOf(node), endOffset).Position);
     }
 
+    /// <summary>Zeroes the header of the second term's no-op, or of its first batch.</summary>
+    private static void ZeroHeader(TestNode node, bool isNoOp)
+    {
+        var (path, position, _) = Locate(node.Disk, FolderOf(node), BatchesPerTerm);
+        position -= isNoOp ? PartitionLog.EntryHeaderBytes : 0;
+        Zero(node, path, position, position + PartitionLog.EntryHeaderBytes);
+    }
+
     private static void Zero(TestNode node, string path, long from, long end)
     {
         using var file = node.Disk.Open(path, DiskOpenMode.ReadWrite);
@@ -287,9 +336,9 @@ public sealed class LeaderlessRepairTests
         file.SyncData();
     }
 
-    private static void AssertRepaired(ReplicationTestCluster cluster, IReadOnlyList<TestNode>? nodes = null)
+    private static void AssertRepaired(ReplicationTestCluster cluster)
     {
-        nodes ??= cluster.Nodes;
+        var nodes = cluster.Nodes;
         cluster.RunUntil(
             () => nodes.All(IsWhole) && cluster.Leader()?.Partition().Status.CanServe == true,
             20_000,
