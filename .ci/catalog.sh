@@ -49,7 +49,9 @@ part_simulator() {
     run "holders of full disks, seed $regression" "$cluster_simulator" disks --seed $regression
   done
   for regression in 829749922 953083848 984127426; do run "backups, seed $regression" "$cluster_simulator" backups --seed $regression; done
-  run "unclean elections, seed 943509503" "$cluster_simulator" unclean-elections --seed 943509503
+  for regression in 943509503 688111464; do
+    run "unclean elections, seed $regression" "$cluster_simulator" unclean-elections --seed $regression
+  done
   run "restores, seed 199075134" "$cluster_simulator" restores --seed 199075134
   run "tiering, seed 10000000176854690" "$simulator" --seed 10000000176854690
   job=search run "whole brokers" "$cluster_simulator" --seeds "$(seeds 50)"

@@ -215,7 +215,7 @@ internal sealed class OffsetBranches(GroupContext context)
             var renewed = moved.RenewedAt(nowMs);
             if (moved.Position != stored.Position)
                 context.Observer.OffsetMoved(groupId, new(key.Topic, key.Partition), stored.Position, moved.Position);
-            yield return new(groupId, key.Topic, key.Partition, context.Fence.Apply(groupId, stored, renewed));
+            yield return new(groupId, key.Topic, key.Partition, context.Fence.Apply(key, stored, renewed));
             if (stored.TopicId == topic.Id || !successors.Add(topic.Id))
                 continue;
             foreach (var added in ListNewPartitions(groupId, topic, stored.RenewedAt(nowMs)))

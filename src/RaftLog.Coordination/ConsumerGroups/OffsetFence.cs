@@ -24,24 +24,18 @@ internal sealed class OffsetFence(GroupContext context)
 
     private readonly Dictionary<string, FencedGroup> _groups = new(StringComparer.Ordinal);
 
-    /// <summary>
-    /// Fences a moved offset. A group that never had members is spared unless it has read lost records, because some
-    /// frameworks commit offsets that they never fetch.
-    /// </summary>
-    internal CommittedOffset Apply(string groupId, CommittedOffset stored, CommittedOffset moved)
+    /// <summary>Fences a moved offset. An elected log may lack a group's members, so no group is left out.</summary>
+    internal CommittedOffset Apply(OffsetKey key, CommittedOffset stored, CommittedOffset moved)
     {
-        var isFenced = stored.IsFenced || HadMembers(groupId) || moved.Position < stored.Position;
-        if (isFenced || _groups.ContainsKey(groupId))
-            _groups[groupId] = new()
-            {
-                IsMovedInThisTerm = true,
-                TrustedFromMs = _groups.GetValueOrDefault(groupId)?.TrustedFromMs ?? [],
-            };
-
-        return moved with
+        var earlier = _groups.GetValueOrDefault(key.GroupId);
+        var group = _groups[key.GroupId] = new()
         {
-            IsFenced = isFenced,
+            Rewound = earlier?.Rewound ?? [],
+            TrustedFromMs = earlier?.TrustedFromMs ?? [],
         };
+        if (moved.Position < stored.Position)
+            group.Rewound.Add(key);
+        return moved with { IsFenced = true };
     }
 
     internal void Replay(OffsetRecord record)
@@ -143,7 +137,12 @@ internal sealed class OffsetFence(GroupContext context)
         }
 
         // A removed member may have reset its position. Without a generation, its transaction would repeat output.
-        if (isTransactional && !isMember && (!knowsBranch || position < stored.Position))
+        if (
+            isTransactional
+            && !isMember
+            && !TrustsAllClients(group, key)
+            && (!knowsBranch || position < stored.Position)
+        )
             return Reject(caller, key, ErrorCode.UnknownMemberId);
 
         // A running client repeats its position by itself, while its application may still hold an old one.
@@ -182,9 +181,16 @@ internal sealed class OffsetFence(GroupContext context)
         long nowMs
     ) =>
         (group.Readers.Contains(client) && nowMs >= group.TrustedFromMs.GetValueOrDefault(client))
-        || (!group.IsMovedInThisTerm && !HadMembers(key.GroupId))
+        || TrustsAllClients(group, key)
         || leaderEpoch >= ElectedEpochOf(key)
         || context.Find<Group>(key.GroupId) is { MembersCount: > 0, IsRebalancing: false };
+
+    /// <summary>
+    /// True for a group that never had members, unless it has read lost records. Some frameworks commit offsets that
+    /// they never fetch.
+    /// </summary>
+    private bool TrustsAllClients(FencedGroup group, OffsetKey key) =>
+        !HadMembers(key.GroupId) && !group.Rewound.Contains(key);
 
     private (ErrorCode Error, bool IsFenced) Reject(in GroupCaller caller, OffsetKey key, ErrorCode error)
     {
@@ -209,8 +215,8 @@ internal sealed class OffsetFence(GroupContext context)
     /// <summary>The state of a group's fence since its offsets were last moved.</summary>
     private sealed class FencedGroup
     {
-        /// <summary>False if the offsets were moved in an earlier term, whose readers are unknown.</summary>
-        internal bool IsMovedInThisTerm { get; init; }
+        /// <summary>The offsets that were rewound in this term. The readers of an earlier term are unknown.</summary>
+        internal HashSet<OffsetKey> Rewound { get; init; } = [];
 
         /// <summary>The commit time of the latest fenced offset.</summary>
         internal long FencedAtMs { get; set; }

@@ -152,6 +152,32 @@ public sealed class OffsetBranchTests
         Assert.Equal(ErrorCode.UnknownMemberId, _bench.Commit(25));
     }
 
+    /// <summary>An unclean election of the offsets topic can remove every trace of a group's members.</summary>
+    [Fact]
+    public void A_member_that_the_log_did_not_know_cannot_commit_beyond_the_partition()
+    {
+        _bench.Commit(5);
+        Learn(Elected);
+        var member = _bench.StableGroup()[0];
+        _bench.HighWatermark = 12;
+
+        Assert.Equal(ErrorCode.OffsetOutOfRange, _bench.Commit(20, member, generation: 1));
+        Assert.Equal(ErrorCode.None, _bench.Commit(12, member, generation: 1));
+    }
+
+    [Theory]
+    [InlineData(12, null)]
+    [InlineData(12, 7L)]
+    [InlineData(4, 7L)]
+    public void A_group_without_members_need_not_fetch_an_offset_that_was_not_rewound(long position, long? producerId)
+    {
+        _bench.Commit(5);
+        Learn(Elected);
+        _bench.HighWatermark = 12;
+
+        Assert.Equal(ErrorCode.None, _bench.Commit(position, producerId: producerId));
+    }
+
     [Fact]
     public void An_admin_tool_advances_a_rewound_offset_after_it_has_described_the_group()
     {
