@@ -78,6 +78,40 @@ public class CorruptRangesTests
     }
 
     [Theory]
+    [InlineData(Kind.Term)]
+    [InlineData(Kind.Length)]
+    [InlineData(Kind.Header)]
+    [InlineData(Kind.Unreadable)]
+    public void A_log_with_a_wrong_term_reports_a_range_that_hides_one(Kind kind)
+    {
+        for (var index = 1; index <= Entries; index++)
+        {
+            foreach (var isIndexed in (bool[])[true, false])
+            {
+                var (disk, written, promises) = Damaged(kind, index, isIndexed);
+                if (TryOpen(disk, promises[^1]) is { Recovered.RangeHidingTerm: null } opened)
+                    Assert.All(written, entry => Assert.Equal(entry.Term, opened.Log.TermAt(entry.Index)));
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(Kind.Term, false, true)]
+    [InlineData(Kind.Header, true, true)]
+    [InlineData(Kind.Header, false, false)]
+    [InlineData(Kind.Length, false, false)]
+    public void The_CRC_or_the_index_file_proves_where_a_term_starts(Kind kind, bool isIndexed, bool isProved)
+    {
+        const int FirstOfTerm = 15;
+        var (disk, _, promises) = Damaged(kind, FirstOfTerm, isIndexed);
+
+        var opened = new LogHarness(disk, Options, promises[^1], tolerance: CorruptionTolerance.KeepTail);
+
+        Assert.Equal(FirstOfTerm, Assert.Single(opened.Recovered.SkippedRanges).Index.Value);
+        Assert.Equal(isProved, opened.Recovered.RangeHidingTerm is null);
+    }
+
+    [Theory]
     [MemberData(nameof(Places))]
     public void A_log_stays_in_use_when_the_last_entry_that_the_checkpoint_knows_of_is_corrupt(
         Kind kind,
