@@ -24,6 +24,9 @@ internal static class ChaosCommand
         if (parsed.Action is ParseErrorAction usage)
             usage.ShowTypoCorrections = false; // it suggests -h for every number
 
+        // The proxies share the thread pool with the suites' blocking waits.
+        ThreadPool.SetMinThreads(workerThreads: Environment.ProcessorCount + 6, completionPortThreads: 1);
+
         // The suites take no cancellation token, so Ctrl+C must end the process at once.
         var exitCode = await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });
         return parsed.Errors.Count > 0 ? UsageError : exitCode;

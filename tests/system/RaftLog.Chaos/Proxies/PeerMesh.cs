@@ -78,7 +78,7 @@ internal sealed class PeerMesh : IDisposable
 
     private async Task ServeAsync(ProxyConnection connection, int to)
     {
-        var from = CallerOf(connection, to);
+        var from = await CallerOfAsync(connection, to);
         if (from < 0)
         {
             Interlocked.Increment(ref _rejectedConnections);
@@ -114,14 +114,14 @@ internal sealed class PeerMesh : IDisposable
                 await to.WriteAsync(chunk);
         });
 
-    private int CallerOf(ProxyConnection connection, int called)
+    private async Task<int> CallerOfAsync(ProxyConnection connection, int called)
     {
         if (_owners is null)
             return Client;
         var port = ((IPEndPoint)connection.Client.Socket.RemoteEndPoint!).Port; // never null for an accepted socket
         for (var i = 0; i < _targets.Length; i++)
         {
-            if (i != called && _owners.Holds(i, port, connection.AcceptedAt))
+            if (i != called && await _owners.HoldsAsync(i, port, connection.AcceptedAt))
                 return i;
         }
 

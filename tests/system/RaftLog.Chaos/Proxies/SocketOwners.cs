@@ -14,19 +14,21 @@ internal sealed class SocketOwners(int brokers, Func<int, int?> processOf)
     private static readonly string[] Tables = ["/proc/net/tcp", "/proc/net/tcp6"];
 
     private readonly Lock _gate = new();
-    private (long BeganAt, HashSet<(int Port, int Broker)> Sockets) _scan = (0, []);
+    private long _beganAt;
+    private Task<HashSet<(int Port, int Broker)>> _scan = Task.FromResult<HashSet<(int, int)>>([]);
 
     /// <summary>True if the broker has a socket with that local port.</summary>
     /// <param name="broker">The broker index.</param>
     /// <param name="port">The port.</param>
     /// <param name="acceptedAt">A <see cref="Stopwatch"/> timestamp at which the connection existed.</param>
-    internal bool Holds(int broker, int port, long acceptedAt)
+    internal async Task<bool> HoldsAsync(int broker, int port, long acceptedAt)
     {
-        lock (_gate)
+        while (true)
         {
-            if (_scan.BeganAt <= acceptedAt)
-                _scan = (Stopwatch.GetTimestamp(), Scan());
-            return _scan.Sockets.Contains((port, broker));
+            var (beganAt, scan) = LatestScan(acceptedAt);
+            var sockets = await scan;
+            if (beganAt > acceptedAt)
+                return sockets.Contains((port, broker));
         }
     }
 
@@ -47,6 +49,29 @@ internal sealed class SocketOwners(int brokers, Func<int, int?> processOf)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return []; // the process has exited
+        }
+    }
+
+    /// <summary>
+    /// Starts a scan if the last one has ended and is too old. It gets its own thread, because the thread pool relays
+    /// the other links, and a scan is slow on a busy machine.
+    /// </summary>
+    private (long BeganAt, Task<HashSet<(int Port, int Broker)>> Scan) LatestScan(long acceptedAt)
+    {
+        lock (_gate)
+        {
+            if (_scan.IsCompleted && _beganAt <= acceptedAt)
+            {
+                _beganAt = Stopwatch.GetTimestamp();
+                _scan = Task.Factory.StartNew(
+                    Scan,
+                    CancellationToken.None,
+                    TaskCreationOptions.LongRunning,
+                    TaskScheduler.Default
+                );
+            }
+
+            return (_beganAt, _scan);
         }
     }
 

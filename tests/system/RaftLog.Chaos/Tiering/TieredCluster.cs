@@ -16,8 +16,6 @@ internal sealed class TieredCluster : IDisposable
     /// <summary>Creates three brokers that connect through <see cref="Proxy"/>.</summary>
     internal TieredCluster(IReadOnlyList<string> broker, StoreServer server, params string[] settings)
     {
-        // The proxies share the thread pool with blocking waits.
-        ThreadPool.SetMinThreads(workerThreads: 8, completionPortThreads: 1);
         Proxy = new StoreProxy(server.Port);
         Brokers = new ChaosCluster(
             broker,

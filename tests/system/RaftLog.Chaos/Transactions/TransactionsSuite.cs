@@ -46,9 +46,6 @@ internal sealed class TransactionsSuite(
     {
         Console.WriteLine($"transactions: {counts.Total} faults, seed {seed}, from {DateTime.UtcNow:HH:mm:ss.f}");
 
-        // The proxies share the thread pool with blocking waits.
-        ThreadPool.SetMinThreads(workerThreads: 8, completionPortThreads: 1);
-
         // Workers run for seconds under light load, so tiered recompilation and spin-waiting would cost more
         // CPU time than their work.
         Environment.SetEnvironmentVariable("DOTNET_TC_CallCounting", "0");
