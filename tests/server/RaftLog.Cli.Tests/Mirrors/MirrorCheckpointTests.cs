@@ -208,10 +208,15 @@ public class MirrorCheckpointTests
     }
 
     [Fact]
-    public async Task A_restarted_controller_does_not_claim_a_recent_checkpoint()
+    public async Task A_restarted_controller_claims_no_checkpoint_if_none_has_completed()
     {
         await using var pair = await MirrorPair.StartAsync();
-        await pair.CreateAsync("orders", records: 1);
+        await pair.CreateAsync("invoices", records: 0);
+        await using var producer = pair.Source.Client.CreateProducer<string, string>(
+            new() { TransactionalId = "billing", TransactionTimeout = TimeSpan.FromMinutes(10) }
+        );
+        var transaction = await producer.BeginTransactionAsync(Ct);
+        await transaction.SendAsync("invoices", "k", "holds the first checkpoint back", ct: Ct);
         await pair.MirrorAsync();
         await pair.Source.Cluster[1].CrashAsync();
 
@@ -229,6 +234,9 @@ public class MirrorCheckpointTests
         );
         var promotion = await pair.AtTarget.DoAsync("mirror promote kafka --force --yes");
         Assert.Contains("No complete checkpoint is known", promotion.Error, StringComparison.Ordinal);
+
+        // Disposing the producer aborts its transaction, which waits for the source.
+        await pair.Source.Cluster[1].StartAgainAsync(Ct);
     }
 
     [Fact]
