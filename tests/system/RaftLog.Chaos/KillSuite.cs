@@ -35,15 +35,7 @@ internal sealed class KillSuite(IReadOnlyList<string> broker, int rounds, int se
         var bootstrap = process.Bootstrap;
         using var stop = new CancellationTokenSource();
         var senders = producers
-            .Select(
-                (producer, i) =>
-                    Task.Factory.StartNew(
-                        () => Send(i, producer, stop.Token),
-                        CancellationToken.None,
-                        TaskCreationOptions.LongRunning,
-                        TaskScheduler.Default
-                    )
-            )
+            .Select((producer, i) => DedicatedThread.Run(() => Send(i, producer, stop.Token)))
             .ToList();
         try
         {

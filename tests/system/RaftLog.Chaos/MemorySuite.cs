@@ -80,19 +80,9 @@ internal sealed class MemorySuite(IReadOnlyList<string> broker, int seconds, Ver
         }
 
         using var stop = new CancellationTokenSource();
-        var reader = Task.Factory.StartNew(
-            () => Read(bootstrap, stop.Token),
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
-        );
+        var reader = DedicatedThread.Run(() => Read(bootstrap, stop.Token));
         var clock = Stopwatch.StartNew();
-        await Task.Factory.StartNew(
-            () => Produce(bootstrap, clock),
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
-        );
+        await DedicatedThread.Run(() => Produce(bootstrap, clock));
         var elapsed = clock.Elapsed;
 
         // Let the consumer catch up before stopping it. After a timeout, unread records show up in the result.

@@ -228,12 +228,7 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
         {
             Producer = Produce.Start(Acknowledged.Enqueue);
             Consumer = Consume?.Start(Consumed.Enqueue);
-            _feeding = Task.Factory.StartNew(
-                Feed,
-                CancellationToken.None,
-                TaskCreationOptions.LongRunning,
-                TaskScheduler.Default
-            );
+            _feeding = DedicatedThread.Run(Feed);
         }
 
         /// <summary>Stops the input and returns the number of records passed to the producer.</summary>

@@ -145,10 +145,7 @@ internal sealed class ClusterLoad : IElectionLoad
             producer.Dispose();
     }
 
-    private void Run(Action loop) =>
-        _tasks.Add(
-            Task.Factory.StartNew(loop, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
-        );
+    private void Run(Action loop) => _tasks.Add(DedicatedThread.Run(loop));
 
     private IProducer<Null, string> CreateProducer(int index) =>
         new ProducerBuilder<Null, string>(

@@ -20,12 +20,7 @@ internal sealed class GapClient : IDisposable
         config.QueueBufferingMaxMessages = QueueMax;
         Gaps = new PartitionGaps(partitions);
         _producer = new ProducerBuilder<Null, byte[]>(config).SetLogHandler((_, _) => { }).Build();
-        _sending = Task.Factory.StartNew(
-            () => Send(topic, partitions, recordsPerSecond),
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
-        );
+        _sending = DedicatedThread.Run(() => Send(topic, partitions, recordsPerSecond));
     }
 
     internal PartitionGaps Gaps { get; }

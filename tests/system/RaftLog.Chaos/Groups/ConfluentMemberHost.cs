@@ -96,12 +96,7 @@ internal sealed class ConfluentMemberHost : IDisposable
             config.Debug = "cgrp"; // for SelfFencing
 
         // Input is ignored; only EOF matters.
-        var leaving = Task.Factory.StartNew(
-            Console.In.ReadToEnd,
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
-        );
+        var leaving = DedicatedThread.Run(Console.In.ReadToEnd);
         while (true)
         {
             using var member = new ConfluentMemberHost(config, topic);

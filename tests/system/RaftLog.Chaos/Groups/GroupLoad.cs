@@ -27,12 +27,7 @@ internal sealed class GroupLoad : IDisposable
                 MessageTimeoutMs = 120_000,
             }
         ).SetLogHandler(static (_, _) => { }).Build();
-        _loop = Task.Factory.StartNew(
-            () => Send(topic, partitions, recordsPerSecond),
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
-        );
+        _loop = DedicatedThread.Run(() => Send(topic, partitions, recordsPerSecond));
     }
 
     /// <summary>The number of records that failed.</summary>

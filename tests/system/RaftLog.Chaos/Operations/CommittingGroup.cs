@@ -34,12 +34,7 @@ internal sealed class CommittingGroup : IDisposable
             }
         ).SetLogHandler(static (_, _) => { }).Build();
         _consumer.Subscribe(topic);
-        _loop = Task.Factory.StartNew(
-            Run,
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
-        );
+        _loop = DedicatedThread.Run(Run);
     }
 
     /// <summary>The number of acknowledged commits.</summary>

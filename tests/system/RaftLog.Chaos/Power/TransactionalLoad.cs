@@ -26,12 +26,7 @@ internal sealed class TransactionalLoad : IDisposable
         [
             .. topics.SelectMany(topic => Enumerable.Range(0, partitions).Select(p => new TopicPartition(topic, p))),
         ];
-        _sending = Task.Factory.StartNew(
-            Send,
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
-        );
+        _sending = DedicatedThread.Run(Send);
     }
 
     /// <summary>Read it only after <see cref="StopAsync"/>.</summary>

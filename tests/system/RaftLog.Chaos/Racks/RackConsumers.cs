@@ -26,12 +26,7 @@ internal sealed class RackConsumers : IAsyncDisposable
             managed = new();
         Values = new() { [Librdkafka] = confluent, [Managed] = managed };
         _reading = Task.WhenAll(
-            Task.Factory.StartNew(
-                () => ReadWithConfluent(bootstrap, rack, confluent),
-                CancellationToken.None,
-                TaskCreationOptions.LongRunning,
-                TaskScheduler.Default
-            ),
+            DedicatedThread.Run(() => ReadWithConfluent(bootstrap, rack, confluent)),
             ReadAsync(bootstrap, rack, managed)
         );
         if (java is null)

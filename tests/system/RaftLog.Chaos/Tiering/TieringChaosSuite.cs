@@ -54,12 +54,7 @@ internal sealed class TieringChaosSuite(
         )
             await admin.DeleteTopicsAsync(["deleted"]);
 
-        var writing = Task.Factory.StartNew(
-            () => Write(cluster),
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
-        );
+        var writing = DedicatedThread.Run(() => Write(cluster));
         await InjectFaultsAsync(cluster);
         _isEnding = true;
         await writing;

@@ -17,13 +17,7 @@ internal sealed class ResultReader : IAsyncDisposable
     private readonly Task _loop;
     private volatile bool _isEnding;
 
-    internal ResultReader(string bootstrap) =>
-        _loop = Task.Factory.StartNew(
-            () => Read(bootstrap),
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
-        );
+    internal ResultReader(string bootstrap) => _loop = DedicatedThread.Run(() => Read(bootstrap));
 
     internal IReadOnlyCollection<Result> Results => _results;
 
