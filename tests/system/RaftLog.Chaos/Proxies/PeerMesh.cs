@@ -119,12 +119,7 @@ internal sealed class PeerMesh : IDisposable
         if (_owners is null)
             return Client;
         var port = ((IPEndPoint)connection.Client.Socket.RemoteEndPoint!).Port; // never null for an accepted socket
-        for (var i = 0; i < _targets.Length; i++)
-        {
-            if (i != called && await _owners.HoldsAsync(i, port, connection.AcceptedAt))
-                return i;
-        }
-
-        return -1;
+        var owners = await _owners.FindAsync(port, connection.AcceptedAt);
+        return owners.FirstOrDefault(owner => owner != called, -1);
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 
 namespace RaftLog.Chaos.Proxies;
@@ -9,26 +10,34 @@ namespace RaftLog.Chaos.Proxies;
 /// </summary>
 /// <param name="brokers">The number of brokers.</param>
 /// <param name="processOf">Maps a broker index to its process id, or to null if the broker is down.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
 internal sealed class SocketOwners(int brokers, Func<int, int?> processOf)
 {
     private static readonly string[] Tables = ["/proc/net/tcp", "/proc/net/tcp6"];
 
-    private readonly Lock _gate = new();
-    private long _beganAt;
-    private Task<HashSet<(int Port, int Broker)>> _scan = Task.FromResult<HashSet<(int, int)>>([]);
+    private readonly SemaphoreSlim _gate = new(1);
+    private long _scanBeganAt;
+    private ILookup<int, int>? _brokersByPort;
 
-    /// <summary>True if the broker has a socket with that local port.</summary>
-    /// <param name="broker">The broker index.</param>
+    /// <summary>Returns the indexes of the brokers that have a socket with that local port.</summary>
     /// <param name="port">The port.</param>
     /// <param name="acceptedAt">A <see cref="Stopwatch"/> timestamp at which the connection existed.</param>
-    internal async Task<bool> HoldsAsync(int broker, int port, long acceptedAt)
+    internal async Task<IEnumerable<int>> FindAsync(int port, long acceptedAt)
     {
-        while (true)
+        await _gate.WaitAsync();
+        try
         {
-            var (beganAt, scan) = LatestScan(acceptedAt);
-            var sockets = await scan;
-            if (beganAt > acceptedAt)
-                return sockets.Contains((port, broker));
+            if (_brokersByPort is null || _scanBeganAt <= acceptedAt)
+            {
+                _scanBeganAt = Stopwatch.GetTimestamp();
+                _brokersByPort = await DedicatedThread.Run(Scan);
+            }
+
+            return _brokersByPort[port];
+        }
+        finally
+        {
+            _gate.Release();
         }
     }
 
@@ -52,30 +61,7 @@ internal sealed class SocketOwners(int brokers, Func<int, int?> processOf)
         }
     }
 
-    /// <summary>
-    /// Starts a scan if the last one has ended and is too old. It gets its own thread, because the thread pool relays
-    /// the other links, and a scan is slow on a busy machine.
-    /// </summary>
-    private (long BeganAt, Task<HashSet<(int Port, int Broker)>> Scan) LatestScan(long acceptedAt)
-    {
-        lock (_gate)
-        {
-            if (_scan.IsCompleted && _beganAt <= acceptedAt)
-            {
-                _beganAt = Stopwatch.GetTimestamp();
-                _scan = Task.Factory.StartNew(
-                    Scan,
-                    CancellationToken.None,
-                    TaskCreationOptions.LongRunning,
-                    TaskScheduler.Default
-                );
-            }
-
-            return (_beganAt, _scan);
-        }
-    }
-
-    private HashSet<(int Port, int Broker)> Scan()
+    private ILookup<int, int> Scan()
     {
         var ports =
             from line in Tables.Where(File.Exists).SelectMany(static table => File.ReadLines(table).Skip(1))
@@ -89,11 +75,10 @@ internal sealed class SocketOwners(int brokers, Func<int, int?> processOf)
             from broker in Enumerable.Range(0, brokers)
             from descriptor in DescriptorsOf(processOf(broker))
             select (Socket: descriptor, Broker: broker);
-        return
-        [
-            .. from port in ports
+        var held =
+            from port in ports
             join owner in owners on port.Socket equals owner.Socket
-            select (port.Port, owner.Broker),
-        ];
+            select (port.Port, owner.Broker);
+        return held.ToLookup(static each => each.Port, static each => each.Broker);
     }
 }
