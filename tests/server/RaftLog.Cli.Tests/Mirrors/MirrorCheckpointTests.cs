@@ -17,11 +17,7 @@ public class MirrorCheckpointTests
         await pair.CommitAtSourceAsync("billing", "orders", 2);
         await pair.MirrorAsync();
         await pair.AwaitGroupOffsetAsync("billing", "orders", 2);
-        await using var producer = pair.Source.Client.CreateProducer<string, string>(
-            new() { TransactionalId = "billing", TransactionTimeout = TimeSpan.FromMinutes(10) }
-        );
-        var transaction = await producer.BeginTransactionAsync(Ct);
-        await transaction.SendAsync("invoices", "k", "open", ct: Ct);
+        await using var transaction = await OpenTransaction.BeginAsync(pair.Source, "invoices");
 
         await pair.CommitAtSourceAsync("billing", "orders", 8);
         await pair.AtSource.DoAsync("topic trim orders --before @8 --yes");
@@ -29,7 +25,7 @@ public class MirrorCheckpointTests
 
         await Waiting.UntilAsync(async () => (await MirrorPair.ReadAsync(pair.Target, "orders")).Count == 11);
         await pair.AwaitGroupOffsetAsync("billing", "orders", 2);
-        await transaction.CommitAsync(Ct);
+        await transaction.CommitAsync();
         await pair.AwaitOffsetsAsync("orders");
         var offsets = await pair.Target.Client.Admin.ListGroupOffsetsAsync("billing", Ct);
         Assert.Equal(8, offsets[new TopicPartition("orders", 0)]);
@@ -43,11 +39,7 @@ public class MirrorCheckpointTests
     {
         await using var pair = await MirrorPair.StartAsync();
         await pair.CreateAsync("invoices", records: 0);
-        await using var producer = pair.Source.Client.CreateProducer<string, string>(
-            new() { TransactionalId = "billing", TransactionTimeout = TimeSpan.FromMinutes(10) }
-        );
-        var transaction = await producer.BeginTransactionAsync(Ct);
-        await transaction.SendAsync("invoices", "k", "open", ct: Ct);
+        await using var transaction = await OpenTransaction.BeginAsync(pair.Source, "invoices");
         await pair.MirrorAsync();
 
         await Waiting.UntilAsync(async () =>
@@ -212,11 +204,8 @@ public class MirrorCheckpointTests
     {
         await using var pair = await MirrorPair.StartAsync();
         await pair.CreateAsync("invoices", records: 0);
-        await using var producer = pair.Source.Client.CreateProducer<string, string>(
-            new() { TransactionalId = "billing", TransactionTimeout = TimeSpan.FromMinutes(10) }
-        );
-        var transaction = await producer.BeginTransactionAsync(Ct);
-        await transaction.SendAsync("invoices", "k", "holds the first checkpoint back", ct: Ct);
+        // It holds the first checkpoint back.
+        await using var transaction = await OpenTransaction.BeginAsync(pair.Source, "invoices");
         await pair.MirrorAsync();
         await pair.Source.Cluster[1].CrashAsync();
 
@@ -235,7 +224,7 @@ public class MirrorCheckpointTests
         var promotion = await pair.AtTarget.DoAsync("mirror promote kafka --force --yes");
         Assert.Contains("No complete checkpoint is known", promotion.Error, StringComparison.Ordinal);
 
-        // Disposing the producer aborts its transaction, which waits for the source.
+        // Disposing the transaction aborts it, which waits for the source.
         await pair.Source.Cluster[1].StartAgainAsync(Ct);
     }
 
@@ -248,11 +237,7 @@ public class MirrorCheckpointTests
         await pair.CommitAtSourceAsync("billing", "orders", 1);
         await pair.MirrorAsync();
         await pair.AwaitGroupOffsetAsync("billing", "orders", 1);
-        await using var producer = pair.Source.Client.CreateProducer<string, string>(
-            new() { TransactionalId = "billing", TransactionTimeout = TimeSpan.FromMinutes(10) }
-        );
-        var transaction = await producer.BeginTransactionAsync(Ct);
-        await transaction.SendAsync("invoices", "k", "open", ct: Ct);
+        await using var transaction = await OpenTransaction.BeginAsync(pair.Source, "invoices");
         await pair.Source.Client.Admin.CreatePartitionsAsync("orders", 3, Ct);
         await pair.WriteAsync("orders", records: 3, partitions: 3);
         await pair.AwaitOffsetsAsync("orders");

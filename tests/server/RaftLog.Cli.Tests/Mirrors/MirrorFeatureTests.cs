@@ -133,10 +133,7 @@ public class MirrorFeatureTests
             await pair.CommitAtSourceAsync("billing", "orders", 1);
             await pair.MirrorAsync();
             await pair.AwaitGroupOffsetAsync("billing", "orders", 1);
-            await using var producer = pair.Source.Client.CreateProducer<string, string>(
-                new() { TransactionalId = "checkout" }
-            );
-            await (await producer.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "undecided", ct: Ct);
+            await using var transaction = await OpenTransaction.BeginAsync(pair.Source, "orders");
             await pair.AwaitOffsetsAsync("orders");
             await BackupTests.BackUpAsync(new CliScenario(pair.Target));
         }

@@ -47,10 +47,7 @@ public class MirrorPromotionTests
             new ConsumerOptions<string, string> { GroupId = "billing", Topics = ["orders"] }
         );
         await consumer.ReadAsync(Ct).FirstAsync(Ct);
-        await using var producer = pair.Source.Client.CreateProducer<string, string>(
-            new() { TransactionalId = "checkout" }
-        );
-        await (await producer.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "undecided", ct: Ct);
+        await using var transaction = await OpenTransaction.BeginAsync(pair.Source, "orders");
         await pair.MirrorAsync();
 
         var outcome = (await pair.AtTarget.RunAsync("mirror promote kafka --wait 1ms --yes -o json")).Fails(
@@ -66,10 +63,7 @@ public class MirrorPromotionTests
     {
         await using var pair = await MirrorPair.StartAsync();
         await pair.CreateAsync("orders", records: 1);
-        await using var producer = pair.Source.Client.CreateProducer<string, string>(
-            new() { TransactionalId = "checkout" }
-        );
-        await (await producer.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "undecided", ct: Ct);
+        await using var transaction = await OpenTransaction.BeginAsync(pair.Source, "orders");
         await pair.MirrorAsync();
         var promotion = pair.AtTarget.Start("mirror promote kafka --yes");
         await promotion.WaitForTextAsync("Waiting.");
@@ -294,19 +288,15 @@ public class MirrorPromotionTests
     {
         await using var pair = await MirrorPair.StartAsync();
         await pair.CreateAsync("orders", records: 1);
-        await using var producer = pair.Source.Client.CreateProducer<string, string>(
-            new() { TransactionalId = "checkout" }
-        );
-        var transaction = await producer.BeginTransactionAsync(Ct);
-        await transaction.SendAsync("orders", "k", "late", ct: Ct);
+        await using var transaction = await OpenTransaction.BeginAsync(pair.Source, "orders");
         await pair.MirrorAsync();
 
         var promotion = pair.AtTarget.Start("mirror promote kafka --yes");
         await promotion.WaitForTextAsync("Waiting.");
-        await transaction.CommitAsync(Ct);
+        await transaction.CommitAsync();
 
         (await promotion.Ended).Expect(ExitCode.Success);
-        Assert.Equal("0\nlate\n", (await pair.AtTarget.DoAsync("consume orders --until end")).Out);
+        Assert.Equal("0\nundecided\n", (await pair.AtTarget.DoAsync("consume orders --until end")).Out);
     }
 
     [Fact]
