@@ -19,8 +19,9 @@ produce() { # TOPIC COUNT [BYTES]
 }
 
 holds() { # TOPIC COUNT: asserts that the only partition has exactly these lines
+  expect "^$1:0:$2$" tool org.apache.kafka.tools.GetOffsetShell --bootstrap-server "$bootstrap" --topic "$1" || return
   tool org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic "$1" --partition 0 --offset earliest \
-    --timeout-ms 8000 >"$work/read"
+    --max-messages "$2" --timeout-ms 60000 >"$work/read"
   [[ $(grep -c '^line-' "$work/read") == "$2" && $(grep '^line-' "$work/read" | sort -u | wc -l) == "$2" ]] || { tail -5 "$work/read"; return 1; }
 }
 
@@ -40,7 +41,7 @@ completed() { until_expect "Reassignment of partition $2-0 is completed" reassig
 
 moves() {
   topics --create --topic moved --replica-assignment 1:2 || return 1
-  produce moved 1000 || return 1
+  produce moved 1000 4000 || return 1
   plan there moved 2,3
   execute there back --throttle 50000000 || return 1
   completed there moved || return 1
@@ -57,18 +58,20 @@ rolls_back() {
 }
 
 # Keep the throttles while a broker is down: to remove them, the tool would wait for that broker.
-cancels() { # the target broker is down, so the reassignment cannot complete
-  crash broker-3
+pending() { expect "still in progress" reassign --reassignment-json-file "$work/$1" --verify --preserve-throttles; }
+
+# The tool rejects a fenced target broker, so a throttle delays the reassignment until that broker is down.
+cancels() {
   plan stuck moved 1,3
-  execute stuck back || return 1
-  expect "still in progress" reassign --reassignment-json-file "$work/stuck" --verify || return 1
+  execute stuck back --throttle 1 || return 1
+  crash broker-3
+  pending stuck || return 1
   expect "Successfully cancelled" reassign --reassignment-json-file "$work/stuck" --cancel --preserve-throttles || return 1
   start_nodes 3 || return 1
   until_expect "No partition reassignments found" reassign --list || return 1
-  expect "Replicas: 1,2" topics --describe --topic moved
+  expect "Replicas: 1,2" topics --describe --topic moved || return 1
+  completed back moved
 }
-
-pending() { expect "still in progress" reassign --reassignment-json-file "$work/$1" --verify --preserve-throttles; }
 
 # The only replica's broker goes down during a throttled rollback. No other broker may become leader, especially not the
 # former replica, which now has only part of the log.
