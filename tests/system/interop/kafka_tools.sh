@@ -95,13 +95,18 @@ deletes_offsets_and_group() {
   ! groups --list | grep -q "^$group$"
 }
 
+formats() { # FORMATTER PATTERN: the formatter prints such a line for a record of __consumer_offsets
+  launch formatter become_tool org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic __consumer_offsets \
+    --from-beginning --formatter "org.apache.kafka.tools.consumer.$1"
+  await_line formatter "$2"
+  local status=$?
+  stop formatter 2>/dev/null
+  return $status
+}
+
 reads_the_offsets_topic() {
-  tool org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic __consumer_offsets --from-beginning \
-    --timeout-ms 8000 --formatter org.apache.kafka.tools.consumer.OffsetsMessageFormatter >"$work/offsets"
-  expect "\"group\":\"$group\",\"topic\":\"$topic-console\",\"partition\":0.*\"offset\":100" cat "$work/offsets" || return 1
-  tool org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic __consumer_offsets --from-beginning \
-    --timeout-ms 8000 --formatter org.apache.kafka.tools.consumer.GroupMetadataMessageFormatter >"$work/metadata"
-  expect "\"group\":\"$group\".*\"protocolType\":\"consumer\"" cat "$work/metadata"
+  formats OffsetsMessageFormatter "\"group\":\"$group\",\"topic\":\"$topic-console\",\"partition\":0.*\"offset\":100" &&
+    formats GroupMetadataMessageFormatter "\"group\":\"$group\".*\"protocolType\":\"consumer\""
 }
 
 # Groups of the consumer protocol (KIP-848).
