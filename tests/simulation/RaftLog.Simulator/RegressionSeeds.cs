@@ -116,6 +116,9 @@ internal static class RegressionSeeds
         (6046687649000259, 20_000),
         // A corrupt header hides the start of a term, and the replica becomes the leader of an empty witness.
         (10000000965243548, 20_000),
+        // A corrupt WAL leaves a corrupt range, which hides the only batch of an open transaction.
+        (6050387636000068, 20_000),
+        (6050387636000224, 20_000),
     ];
 
     /// <summary>Seeds whose two runs once differed.</summary>

@@ -84,4 +84,27 @@ public sealed class TransactionRecoveryTests
             broker.Stop();
         }
     }
+
+    [Fact]
+    public void An_open_transaction_whose_first_batch_is_corrupt_exposes_no_record()
+    {
+        var disk = new SimulatedDisk(1);
+        var before = TransactionSteps.On(new Broker(disk));
+        before.Write(8, 0, isTransactional: false);
+        var batchAt = before.Partition.Replica.Store.SegmentBoundaries[0].Bytes;
+        before.Write(7, 0);
+        before.Write(8, 1, isTransactional: false);
+        before.Write(7, 1);
+        before.Write(8, 2, isTransactional: false);
+        disk.Crash(CrashMode.KeepingAll);
+        disk.FlipBit($"{before.Partition.Replica.Store.Directory}/00000000000000000001.log", batchAt + 110, bit: 2);
+
+        using var broker = new Broker(disk);
+        var after = TransactionSteps.On(broker);
+
+        Assert.Equal((3, 5), after.Ends);
+        Assert.Equal((ReadStatus.Ok, 1, ""), after.Read(0));
+        Assert.Equal((ReadStatus.Corrupt, 1, ""), after.Read(1));
+        Assert.Equal((ReadStatus.Ok, 3, ""), after.Read(2));
+    }
 }

@@ -33,7 +33,7 @@ internal sealed class StableOffsetIsBehindOpenTransactions
         var status = partition.Status;
         if (status.LastStableOffset > status.HighWatermark)
             throw Ahead($"the high watermark is {status.HighWatermark}");
-        if (status.HighWatermark > _end)
+        if (status.HighWatermark > _end || HasSkippedCorruption(node, partition))
             return;
         foreach (var (producer, first) in _open)
         {
@@ -60,4 +60,11 @@ internal sealed class StableOffsetIsBehindOpenTransactions
                 $"node {node.Id} {partition.Id} is stable up to {status.LastStableOffset}, and {but}"
             );
     }
+
+    /// <summary>
+    /// Such a replica cannot know the transactions of the entries that it skipped, and rejects their reads. A corrupt
+    /// WAL leaves this state until the repair. The readers still check what the replica serves.
+    /// </summary>
+    private static bool HasSkippedCorruption(Node node, Partition partition) =>
+        node.IsCorruptionExpected[partition.Id.Partition] && partition.Replica.Log.Replayer.Skipped.Count > 0;
 }
