@@ -1,6 +1,6 @@
 namespace RaftLog.Chaos;
 
-/// <summary>Runs blocking work outside the thread pool, which relays the brokers' links and runs the suite's timers.</summary>
+/// <summary>Runs blocking work outside the thread pool, which relays the links between the brokers.</summary>
 internal static class DedicatedThread
 {
     internal static Task Run(Action work) =>
