@@ -124,7 +124,7 @@ public class MirrorFeatureTests
     }
 
     [Fact]
-    public async Task A_restored_backup_has_writable_topics_without_open_transactions()
+    public async Task A_restored_backup_has_writable_topics_without_aborted_records()
     {
         var store = new TestObjectStore();
         await using (var pair = await MirrorPair.StartAsync(store: store))
@@ -133,8 +133,10 @@ public class MirrorFeatureTests
             await pair.CommitAtSourceAsync("billing", "orders", 1);
             await pair.MirrorAsync();
             await pair.AwaitGroupOffsetAsync("billing", "orders", 1);
-            await using var transaction = await OpenTransaction.BeginAsync(pair.Source, "orders");
-            await pair.AwaitOffsetsAsync("orders");
+
+            // A backup waits for the transaction's end.
+            await using (await OpenTransaction.BeginAsync(pair.Source, "orders"))
+                await pair.AwaitOffsetsAsync("orders");
             await BackupTests.BackUpAsync(new CliScenario(pair.Target));
         }
 
