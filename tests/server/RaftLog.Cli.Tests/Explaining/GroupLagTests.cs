@@ -143,7 +143,7 @@ public class GroupLagTests(LiveCluster live)
             Enumerable.Range(0, 3).ToDictionary(p => new TopicPartition(scene.Orders, p), static _ => 2L),
             Ct
         );
-        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
+        await using var openTransaction = await OperatorScenario.OpenTransactionAsync(scene);
 
         var seen = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing}", "openTransaction", static seen =>
             seen.Command.StartsWith("txn describe", StringComparison.Ordinal)

@@ -9,7 +9,7 @@ public class AdvisedCommandTests(LiveCluster live)
     public async Task A_pasted_command_reaches_the_cluster_that_was_explained()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
-        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
+        await using var openTransaction = await OperatorScenario.OpenTransactionAsync(scene);
         var flags = $"-b {live.LoginServers} --admin-url {live.AdminUrl} --sasl-user {LiveCluster.User}";
         var elsewhere = live.WithoutBroker();
         elsewhere.Variables["RAFTLOG_SASL_PASSWORD"] = LiveCluster.Password;

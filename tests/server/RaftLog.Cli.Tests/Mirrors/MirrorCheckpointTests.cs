@@ -204,7 +204,8 @@ public class MirrorCheckpointTests
     {
         await using var pair = await MirrorPair.StartAsync();
         await pair.CreateAsync("invoices", records: 0);
-        // It holds the first checkpoint back.
+
+        // The open transaction holds the first checkpoint back.
         await using var transaction = await OpenTransaction.BeginAsync(pair.Source, "invoices");
         await pair.MirrorAsync();
         await pair.Source.Cluster[1].CrashAsync();

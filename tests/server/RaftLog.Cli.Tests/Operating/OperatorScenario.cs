@@ -38,17 +38,8 @@ internal static class OperatorScenario
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     /// <summary>Leaves a transaction of the id <c>payments</c> open in the first partition of <c>orders</c>.</summary>
-    /// <returns>Its producer.</returns>
-    internal static async Task<IAsyncDisposable?> OpenTransactionAsync(CliScenario scene)
-    {
-        var producer = scene.Live.Client.CreateProducer<string, string>(
-            new() { TransactionalId = scene.Payments, TransactionTimeout = TimeSpan.FromMinutes(10) }
-        );
-        var transaction = await producer.BeginTransactionAsync(Ct);
-        await transaction.EnqueueAsync(scene.Orders, "k", "undecided", new RecordOptions { Partition = 0 }, Ct);
-        await producer.FlushAsync(Ct);
-        return producer;
-    }
+    internal static async Task<IAsyncDisposable?> OpenTransactionAsync(CliScenario scene) =>
+        await OpenTransaction.BeginAsync(scene.Live, scene.Orders, scene.Payments);
 
     internal static async Task<IAsyncDisposable?> RetireFourthAsync(CliScenario scene)
     {

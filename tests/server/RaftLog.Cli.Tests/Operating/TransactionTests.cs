@@ -12,7 +12,7 @@ public class TransactionTests(LiveCluster live)
     public async Task An_open_transaction_is_found_by_its_topic_and_aborted_by_its_id()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
-        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
+        await using var openTransaction = await OperatorScenario.OpenTransactionAsync(scene);
 
         var open = Assert.Single((await scene.DoAsync("txn list --topic orders -o json")).Items);
         Assert.Equal(
@@ -40,7 +40,7 @@ public class TransactionTests(LiveCluster live)
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await scene.CreateAsync(scene.Payments, partitions: 3);
-        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
+        await using var openTransaction = await OperatorScenario.OpenTransactionAsync(scene);
         await scene.DoAsync("produce orders -p 0", "behind it");
 
         var refusals = await Task.WhenAll(
@@ -79,7 +79,7 @@ public class TransactionTests(LiveCluster live)
     public async Task Consume_says_when_it_has_ended_at_an_open_transaction()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
-        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
+        await using var openTransaction = await OperatorScenario.OpenTransactionAsync(scene);
 
         var committed = await scene.DoAsync("consume orders --until end");
 
@@ -102,7 +102,7 @@ public class TransactionTests(LiveCluster live)
     public async Task A_transaction_unknown_to_coordinators_counts_as_hanging_only_after_inactivity()
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
-        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
+        await using var openTransaction = await OperatorScenario.OpenTransactionAsync(scene);
         var alice = await OperatorScenario.AliceAsync(scene);
         await scene.DoAsync("acl add --user alice --operation read --topic orders");
         await scene.DoAsync("acl add --user alice --operation alter --cluster");
@@ -127,7 +127,7 @@ public class TransactionTests(LiveCluster live)
     {
         await using var own = await LiveCluster.StartAsync(3);
         var scene = await CliScenario.SetAsync(own, hasGroup: false);
-        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
+        await using var openTransaction = await OperatorScenario.OpenTransactionAsync(scene);
         await CoordinateOnlyAtAsync(scene, 3);
         await OperatorScenario.StopAsync(scene, 3);
 

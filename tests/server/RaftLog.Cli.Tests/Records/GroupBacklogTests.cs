@@ -27,7 +27,7 @@ public class GroupBacklogTests(LiveCluster live)
     public async Task A_group_stops_at_an_open_transaction_and_passes_an_aborted_one()
     {
         var scene = await CliScenario.SetAsync(live);
-        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
+        await using var openTransaction = await OperatorScenario.OpenTransactionAsync(scene);
 
         var blocked = await scene.DoAsync("consume orders -g billing --until end");
         await scene.DoAsync("txn abort payments --yes");
@@ -116,7 +116,7 @@ public class GroupBacklogTests(LiveCluster live)
     public async Task Reading_to_a_position_fails_if_the_topic_is_deleted()
     {
         var scene = await CliScenario.SetAsync(live);
-        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
+        await using var openTransaction = await OperatorScenario.OpenTransactionAsync(scene);
         var reading = scene.Shell.Start(scene.Own("consume orders -g billing --until @99"));
         await reading.WaitForTextAsync("order 3");
 

@@ -1,18 +1,24 @@
-namespace RaftLog.Cli.Tests.Mirrors;
+namespace RaftLog.Cli.Tests;
 
-/// <summary>A transaction with one record, which does not time out during a test. Disposing it aborts it.</summary>
+/// <summary>
+/// A transaction with one record in partition 0. It does not time out during a test, and disposing it aborts it.
+/// </summary>
 internal sealed class OpenTransaction(Producer<string, string> producer, Transaction<string, string> transaction)
     : IAsyncDisposable
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    internal static async Task<OpenTransaction> BeginAsync(LiveCluster cluster, string topic)
+    internal static async Task<OpenTransaction> BeginAsync(
+        LiveCluster cluster,
+        string topic,
+        string transactionalId = "checkout"
+    )
     {
         var producer = cluster.Client.CreateProducer<string, string>(
-            new() { TransactionalId = "checkout", TransactionTimeout = TimeSpan.FromMinutes(10) }
+            new() { TransactionalId = transactionalId, TransactionTimeout = TimeSpan.FromMinutes(10) }
         );
         var transaction = await producer.BeginTransactionAsync(Ct);
-        await transaction.SendAsync(topic, "k", "undecided", ct: Ct);
+        await transaction.SendAsync(topic, "k", "undecided", new RecordOptions { Partition = 0 }, Ct);
         return new(producer, transaction);
     }
 
