@@ -62,8 +62,8 @@ internal sealed class StableOffsetIsBehindOpenTransactions
     }
 
     /// <summary>
-    /// Such a replica cannot know the transactions of the entries that it skipped, and rejects their reads. A corrupt
-    /// WAL leaves this state until the repair. The readers still check what the replica serves.
+    /// True if replay has skipped a corrupt range, as after a corrupt WAL. Until the repair, the replica does not know
+    /// that range's transactions, and rejects its reads. <c>CommittedReader</c> still checks what the replica serves.
     /// </summary>
     private static bool HasSkippedCorruption(Node node, Partition partition) =>
         node.IsCorruptionExpected[partition.Id.Partition] && partition.Replica.Log.Replayer.Skipped.Count > 0;
