@@ -64,10 +64,13 @@ install_tool() {
 # numbers are hexadecimal.
 for_compilers=(env DOTNET_gcConcurrent=0 DOTNET_GCDynamicAdaptationMode=0 DOTNET_GCgen0size=8000000 DOTNET_TC_CallCountThreshold=200)
 
-# build OPTION...: builds the solution.
+# abort_build EXIT_CODE: ends the run, because the current step's build has failed.
+abort_build() { abort "$step_name" "$(why_stopped "$1" || echo "see the errors above")"; }
+
+# build OPTION...: builds the solution. It prints each finished project, so the log shows whether a build is slow or hangs.
 build() {
   step "build"
-  logged "${for_compilers[@]}" dotnet build RaftLog.sln -c Release -v q -nologo "$@" || abort "build" "see the compiler's errors above"
+  logged "${for_compilers[@]}" dotnet build RaftLog.sln -c Release -v m -nologo "$@" || abort_build $?
 }
 
 # files_hash [PATHSPEC...]: a hash of these files, committed or not, and of the SDK's version.
@@ -81,19 +84,17 @@ sdk_version=$(dotnet --version)
 # earlier run has built it from the same files.
 # Without a linker or the AOT compiler's packages, the suites use the JIT build.
 publish() {
-  local folder=${2%/*} hash
+  local folder=${2%/*} hash code
   local command=(logged dotnet publish "$1" -c Release -o "$folder" -v q -nologo)
   hash=$(files_hash src broker 'Directory.*' global.json "${@:3}" ':!*.md')
   [ "$(cat "$folder.hash" 2>/dev/null)" != "$hash" ] || return 0
   step "native build of $1"
   rm -rf "$folder" "$folder.hash"
-  if "${command[@]}"; then
-    echo "$hash" >"$folder.hash"
-  elif grep -qE 'error NU110[12]|Platform linker .* not found' "$work/output" && "${command[@]}" -p:PublishAot=false; then
-    skip "native build of $1" "needs gcc and the AOT compiler's packages"
-  else
-    abort "native build of $1" "see the errors above"
-  fi
+  "${command[@]}" && echo "$hash" >"$folder.hash" && return
+  code=$?
+  grep -qE 'error NU110[12]|Platform linker .* not found' "$work/output" || abort_build "$code"
+  "${command[@]}" -p:PublishAot=false || abort_build $?
+  skip "native build of $1" "needs gcc and the AOT compiler's packages"
 }
 
 # release_broker COMMIT: prints the path at which build_release puts that release's broker.
@@ -109,6 +110,6 @@ build_release() {
   # The release may target an earlier .NET.
   cp global.json "$source"
   logged dotnet build "$source/broker" -c Release -v q -nologo -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:RollForward=Major ||
-    abort "build of release $1" "see the compiler's errors above"
+    abort_build $?
   mv "$source"/broker/bin/Release/net* "$cache/releases/$1"
 }

@@ -3,8 +3,11 @@
 # shellcheck shell=bash
 passed=0 failed=0 skipped=0
 
-# A suite that runs longer than this fails. No suite is skipped or shortened for lack of time.
+# A suite or a build that runs longer than this fails. No suite is skipped or shortened for lack of time.
 suite_timeout=30m
+
+# why_stopped EXIT_CODE: prints the reason if the command did not end by itself, and fails otherwise.
+why_stopped() { [[ $1 =~ ^(124|137)$ ]] && echo "killed, or timed out after $suite_timeout"; }
 
 work=$(mktemp -d)
 trap 'kill $(jobs -p) 2>/dev/null; rm -rf "$work"' EXIT
@@ -42,12 +45,12 @@ on_pass=:
 
 # tally NAME EXIT_CODE OUTPUT_FILE: adds a suite's counts, and keeps its failures and skips for the summary.
 tally() {
-  local name=$1 code=$2 output=$3 failed_before=$failed p f s
+  local name=$1 code=$2 output=$3 failed_before=$failed reason p f s
   grep -E -A 6 '^(FAIL|failed) ' "$output" | grep -vE '^(ok |--)| passed(,| \()|^$' | cut -c 1-400 | awk -v name="$name" '{ print name ": " $0 }' >>"$work/failures"
   grep -E '^skip(ped)? ' "$output" | cut -c 1-200 >>"$work/skips"
   read -r p f s < <(grep -E '^[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped$' "$output" | tail -1 | tr -dc '0-9 \n')
-  if [ "$code" -eq 124 ] || [ "$code" -eq 137 ]; then
-    fail "$name" "killed, or timed out after $suite_timeout"
+  if reason=$(why_stopped "$code"); then
+    fail "$name" "$reason"
   elif [ -z "${p:-}" ]; then
     fail "$name" "exit code $code without a count: $(grep -vE '^ +at |^ *--- End of |^$' "$output" | tail -1 | cut -c 1-400)"
   else
