@@ -27,6 +27,9 @@ public final class JavaStockClients implements Runnable {
     private static final int SESSION_MS = 8000;
     private static final CountDownLatch STOP = new CountDownLatch(1);
 
+    /** Two threads of the client race at a leader change, also with Apache Kafka (docs/known-issues.md). The next poll works. */
+    private static final String POSITION_RACE = "Cannot set a new position without a valid current position";
+
     private final String bootstrap;
     private final String name;
     private final String kind;
@@ -63,7 +66,13 @@ public final class JavaStockClients implements Runnable {
 
     private void consume(KafkaConsumer<String, String> consumer) throws InterruptedException {
         consumer.subscribe(List.of(INPUT));
-        while (continues()) consumer.poll(Duration.ofMillis(100)).forEach(record -> System.out.println(name + " " + record.partition()));
+        while (continues()) {
+            try {
+                consumer.poll(Duration.ofMillis(100)).forEach(record -> System.out.println(name + " " + record.partition()));
+            } catch (IllegalStateException e) {
+                if (!kind.equals("consumer") || !POSITION_RACE.equals(e.getMessage())) throw e;
+            }
+        }
     }
 
     private void transact(ConsumerGroupMetadata group) throws InterruptedException {
