@@ -158,12 +158,9 @@ public class MirrorFeatureTests
         await using var pair = new MirrorPair(source, await LiveCluster.StartAsync(1, mirrorSource: source));
         await pair.CreateAsync("orders", records: 1);
         await using var first = source.Client.CreateProducer<string, string>(new() { TransactionalId = "first" });
-        await using var second = source.Client.CreateProducer<string, string>(
-            new() { TransactionalId = "second", TransactionTimeout = TimeSpan.FromMinutes(10) }
-        );
         var decided = await first.BeginTransactionAsync(Ct);
         await decided.SendAsync("orders", "k", "decided", ct: Ct);
-        await (await second.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "open", ct: Ct);
+        await using var undecided = await OpenTransaction.BeginAsync(source, "orders", "second");
         await (isCommitted ? decided.CommitAsync(Ct) : decided.AbortAsync(Ct));
         var original = source
             .Cluster[1]

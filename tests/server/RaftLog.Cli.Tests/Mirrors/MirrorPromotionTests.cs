@@ -123,12 +123,8 @@ public class MirrorPromotionTests
     {
         await using var pair = await MirrorPair.StartAsync(targetBrokers: 3);
         await pair.CreateAsync("orders", records: 1);
-        await using var first = pair.Source.Client.CreateProducer<string, string>(new() { TransactionalId = "first" });
-        await using var second = pair.Source.Client.CreateProducer<string, string>(
-            new() { TransactionalId = "second" }
-        );
-        await (await first.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "undecided", ct: Ct);
-        await (await second.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "undecided", ct: Ct);
+        await using var first = await OpenTransaction.BeginAsync(pair.Source, "orders", "first");
+        await using var second = await OpenTransaction.BeginAsync(pair.Source, "orders", "second");
         await pair.WriteAsync("orders", records: 1);
         await pair.MirrorAsync();
 
@@ -227,18 +223,15 @@ public class MirrorPromotionTests
         await pair.CreateAsync("orders", records: 1);
         await pair.CreateAsync("payments", records: 1);
         await pair.CommitAtSourceAsync("billing", "orders", 1);
-        await using var first = pair.Source.Client.CreateProducer<string, string>(new() { TransactionalId = "a" });
-        await using var second = pair.Source.Client.CreateProducer<string, string>(new() { TransactionalId = "b" });
-        var transaction = await first.BeginTransactionAsync(Ct);
-        await transaction.SendAsync("orders", "k", "first", ct: Ct);
+        await using var first = await OpenTransaction.BeginAsync(pair.Source, "orders", "first");
         await pair.MirrorAsync();
         await pair.Target.Cluster.Time.AdvanceAsync(TimeSpan.FromMinutes(1));
         await pair.AwaitProblemAsync("offsetsHeld");
 
         // Offsets that are read from now on wait for this transaction too.
-        await (await second.BeginTransactionAsync(Ct)).SendAsync("orders", "k", "second", ct: Ct);
+        await using var second = await OpenTransaction.BeginAsync(pair.Source, "orders", "second");
         await pair.AtTarget.DoAsync("mirror promote kafka --topics payments --yes");
-        await transaction.CommitAsync(Ct);
+        await first.CommitAsync();
 
         await pair.AwaitGroupOffsetAsync("billing", "orders", 1);
     }
