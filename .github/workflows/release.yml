@@ -52,4 +52,4 @@ jobs:
           docker push "$REGISTRY/raftlog:$version"
           helm push "raftlog-$version.tgz" "oci://$REGISTRY/charts"
           dotnet nuget push '*.nupkg' --source "$NUGET_SOURCE" --api-key "$NUGET_API_KEY" --skip-duplicate
-          gh release create "$GITHUB_REF_NAME" --verify-tag --notes "See docs/operating/upgrading.md before you upgrade." ./*
+          gh release create "$GITHUB_REF_NAME" --verify-tag --notes "See CHANGELOG.md before you upgrade." ./*

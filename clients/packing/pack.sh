@@ -91,7 +91,7 @@ notices() {
 
 # manual FOLDER: copies the docs, which both programs' messages refer to, and the pages that they link.
 manual() {
-  install -D -m 644 -t "$1" "$repository"/{README.md,SECURITY.md,CONTRIBUTING.md,LICENSE,broker.schema.json}
+  install -D -m 644 -t "$1" "$repository"/{README.md,CHANGELOG.md,SECURITY.md,CONTRIBUTING.md,LICENSE,broker.schema.json}
   (cd "$repository" && cp -r --parents --no-preserve=mode docs clients/README.md clients/*/README.md "$1")
   notices $runtime "$1"
 }

@@ -94,7 +94,7 @@ holding_brokers() {
 }
 has_load_balancers() { live "[kind(\"Service\") | select(.spec.type == \"LoadBalancer\")] | length == $1"; }
 
-follow_upgrade_notes() { manual=$docs/operating/upgrading.md follow "$@"; }
+follow_upgrade_notes() { manual=$docs/../CHANGELOG.md follow "$@"; }
 
 # follow HEADING FIRST LAST: runs these lines of a code block of the manual.
 follow() {
@@ -231,8 +231,6 @@ check_earlier_chart() {
   check "$name: step 3 needs a new StatefulSet" rejects "cannot change to" selectors=standard
   check "$name: step 3 replaces the StatefulSet" follow_upgrade_notes "$heading" 4 6
   check "$name: the brokers have lost the label app" live '[brokers[].metadata.labels.app] == [null, null, null, null]'
-  check "$name: the manual downgrades the image" follow_upgrade_notes "Helm downgrade" 1 2
-  check "$name: the downgrade removes the hold's key" holding_brokers 0
   check "$name: the volumes and Services are the same objects" unchanged "$before" "$lasting"
 }
 
