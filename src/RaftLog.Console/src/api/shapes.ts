@@ -93,7 +93,6 @@ export interface Disk {
     largest: { topic: string; partition: number; bytes: number }[];
     totalInodes?: number | null;
     freeInodes?: number | null;
-    /** Missing for a broker of an earlier release. */
     holders?: DiskHolder[] | null;
 }
 
@@ -268,7 +267,6 @@ export interface CountRange {
     max: number | null;
 }
 
-/** The ranges are null where a coordinator of an earlier release has responded. */
 export interface Lagging {
     lag: number | null;
     lagRange: CountRange | null;

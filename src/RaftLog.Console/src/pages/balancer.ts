@@ -61,7 +61,7 @@ export class BalancerPage extends Page {
 function activity({ state, detail }: Balancer) {
     const content = html`
         <div class="verdict">
-            <p>${visible(detail ?? 'The controller did not respond, or runs an earlier release.')}</p>
+            <p>${visible(detail ?? 'The controller did not respond.')}</p>
             ${state === 'off' ? commandLine('raftlog cluster balancer enable') : nothing}
         </div>
     `;

@@ -67,7 +67,6 @@ function content(backup: Backup) {
     `;
 }
 
-/** Counts problems as `raftlog cluster verify --quick` does. */
 function verdict({ id, time, problems, partitions }: Backup) {
     const total = problems.length + new Set(partitions.flatMap((one) => one.problems)).size;
     const absent = partitions.filter((one) => one.time === null).length;
@@ -77,9 +76,11 @@ function verdict({ id, time, problems, partitions }: Backup) {
             <p>
                 The metadata is from ${timestamp(time).slice(0, 19)}.
                 ${absent > 0 ? `The backup lacks ${plural(absent, 'partition')}.` : ''} Records that were written after a partition's restore point are neither in the backup nor counted here. This page checks the presence and size of each object.
-                To also verify the checksums, and that this cluster's backup has all its records, run:
+                If this is the cluster's own backup, verify its checksums and upload the missing records with:
             </p>
-            ${commandLine(`raftlog cluster verify --from ${id}`)}
+            ${commandLine('raftlog cluster backup')}
+            <p>To verify the checksums of another cluster's backup, run this command on an empty cluster:</p>
+            ${commandLine(`raftlog cluster restore --from ${id} --dry-run`)}
         </div>
     `;
     return card('Objects', text, total === 0 ? status('good', 'Intact') : status('bad', plural(total, 'problem')));

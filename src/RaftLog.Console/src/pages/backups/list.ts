@@ -53,7 +53,7 @@ function notesOf({ isOwn, isSource, neededBy, continuedIn, takenOverBy, problem,
         takenOverBy ? line(`Taken over by ${takenOverBy}.`) : nothing,
         problem ? line(problem, 'bad') : nothing,
         time === 0 && !problem
-            ? line('Its metadata is missing. To check for lost records, run raftlog cluster verify --quick.', 'warn')
+            ? line('Its metadata is missing. To check for lost records, run raftlog cluster backup --quick.', 'warn')
             : nothing,
     ];
 }
