@@ -9,10 +9,6 @@ using static RaftLog.Admin.Text.Phrases;
 namespace RaftLog.Server.AdminApi.Explain;
 
 /// <summary>Finds the reasons that a partition's reassignment has not completed.</summary>
-/// <remarks>
-/// Suggested commands use the alias <c>cluster moves</c>, because the CLI of release 0.1.0 has no <c>cluster
-/// reassignments</c>.
-/// </remarks>
 internal static class ReassignmentCauses
 {
     internal static IEnumerable<Cause> Of(PartitionAnalysis partition)
@@ -83,7 +79,7 @@ internal static class ReassignmentCauses
             message,
             evidence,
             $"{remedy}, and the reassignment continues.{(canCancel ? " Or cancel it." : "")}",
-            canCancel ? $"raftlog cluster moves cancel {ShellArgument(partition.Topic.Name)}" : null,
+            canCancel ? $"raftlog cluster reassignments cancel {ShellArgument(partition.Topic.Name)}" : null,
             broker
         );
     }
@@ -161,7 +157,7 @@ internal static class ReassignmentCauses
                 copied > written
                     ? "Wait. Only disk and network throughput limit the rate."
                     : $"If the reassignment has just started, retry shortly. Otherwise check the disk and the log of broker {broker}.",
-                "raftlog cluster moves list",
+                "raftlog cluster reassignments list",
                 broker
             );
         }
@@ -179,7 +175,7 @@ internal static class ReassignmentCauses
                 DescribeCatchUp(whole - has, Math.Max(1.0, (double)rate / throttledCount), written),
             ],
             "Raise the throttle, but leave enough disk and network capacity for clients.",
-            $"raftlog cluster moves throttle {Math.Max(100, Math.Min(rate, 1L << 40) * 2 >> 20)}MiB",
+            $"raftlog cluster reassignments throttle {Math.Max(100, Math.Min(rate, 1L << 40) * 2 >> 20)}MiB",
             broker
         );
     }

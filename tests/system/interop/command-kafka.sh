@@ -39,7 +39,7 @@ cluster() {
   soon gives '.item | [.clusterId, .controller, .brokers[0].state]' '["MkU3OEVBNTcwNTJENDM2Qg",1,"up"]' cluster status &&
     gives '[.item.members[0] | .id, .role]' '[1,"leader"]' cluster raft &&
     gives 'any(.items[]; .name == "metadata.version" and .level > 0)' true cluster features list &&
-    gives '.items[0].status' '"done"' cluster moves throttle 200MiB
+    gives '.items[0].status' '"done"' cluster reassignments throttle 200MiB
 }
 
 topics() {

@@ -120,7 +120,7 @@ public class PartitionFaultTests
         }
 
         var target = 3 - await live.Cluster.LeaderOfAsync(scene.Orders, cancellationToken: Ct);
-        await scene.DoAsync("cluster moves throttle 1KiB");
+        await scene.DoAsync("cluster reassignments throttle 1KiB");
         await Waiting.UntilAsync(() => live.Cluster.Brokers.All(static broker => broker.Server!.Member.IsCaughtUp));
         await live.Client.Admin.ReassignPartitionsAsync(
             new Dictionary<TopicPartition, IReadOnlyList<int>> { [new(scene.Orders, 0)] = [target] },

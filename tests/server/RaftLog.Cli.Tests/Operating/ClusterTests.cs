@@ -181,10 +181,10 @@ public class ClusterTests(LiveCluster live)
         );
 
         var move = Assert.Single((await scene.DoAsync("cluster reassignments list -o json")).Items);
-        await scene.DoAsync("cluster moves cancel --yes");
+        await scene.DoAsync("cluster reassignments cancel --yes");
 
         Assert.Equal(3, move.GetProperty("adding")[0].GetInt32());
-        await scene.Shell.UntilAsync("cluster moves list", static left =>
+        await scene.Shell.UntilAsync("cluster reassignments list", static left =>
             left.Error.Contains("No reassignments are in progress.", StringComparison.Ordinal)
         );
     }

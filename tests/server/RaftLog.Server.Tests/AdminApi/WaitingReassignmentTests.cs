@@ -31,7 +31,7 @@ public sealed class WaitingReassignmentTests
             "The reassignment of orders-0 waits for broker 2: its next step would leave the partition without a quorum.",
             cause.Message
         );
-        Assert.Equal((2, "raftlog cluster moves cancel orders"), (cause.Broker, cause.Command));
+        Assert.Equal((2, "raftlog cluster reassignments cancel orders"), (cause.Broker, cause.Command));
 
         var cancelled = await cluster.DecideAsync(static machine =>
             machine.DecideReassign([new("orders", 0, null)], true)
