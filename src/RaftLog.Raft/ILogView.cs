@@ -38,5 +38,5 @@ public interface ILogView
     LogIndex LimitBytes(LogIndex from, LogIndex last, long bytesMax);
 
     /// <summary>The size in bytes of the entries that are waiting to be written to disk.</summary>
-    long PendingBytes => 0;
+    long PendingBytes { get; }
 }

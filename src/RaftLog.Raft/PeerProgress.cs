@@ -67,12 +67,4 @@ public readonly record struct PeerProgress(
 
     /// <summary>True for a witness, which votes but stores no records (ADR 0012).</summary>
     public bool IsWitness => Member.IsWitness;
-
-    /// <summary>The same as <see cref="AckableIndex"/>.</summary>
-    [Obsolete("Use AckableIndex")]
-    public LogIndex FlushedIndex
-    {
-        get => AckableIndex;
-        init => AckableIndex = value;
-    }
 }

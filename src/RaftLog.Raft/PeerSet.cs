@@ -94,22 +94,6 @@ internal sealed class PeerSet(ReplicaState state)
     /// <summary>True if the reachable non-witness voters form a majority (of both sets in a joint phase).</summary>
     public bool HasEnoughCopies() => IsMajority(static voter => !voter.IsWitness && !voter.IsLost);
 
-    /// <summary>See <see cref="RaftNode.HasSpareFollower"/>.</summary>
-    public bool HasSpareFollower()
-    {
-        var ready = 0;
-        foreach (var voter in _incoming)
-        {
-            if (voter.IsSelf)
-                continue;
-            if (voter.IsWitness || voter.IsLost || voter.WantsCommits || voter.Ackable < state.CommitIndex)
-                return false;
-            ready++;
-        }
-
-        return ready == 2 && _incoming.Length == 3 && _outgoing.Length == 0;
-    }
-
     /// <summary>
     /// Returns the highest sequence number that a majority (of both sets) has responded to. That majority still
     /// recognized this leader after the message was sent.

@@ -75,17 +75,9 @@ public readonly partial record struct RaftMessage
 
     /// <summary>
     /// Responses: the highest index, at most <see cref="MatchIndex"/>, that the sender acknowledges; see
-    /// <see cref="RaftNode.EntriesAckable(LogIndex, Term, long)"/>. Only this index counts toward a commit.
+    /// <see cref="RaftNode.EntriesAckable"/>. Only this index counts toward a commit.
     /// </summary>
     public LogIndex AckableIndex { get; init; }
-
-    /// <summary>The same as <see cref="AckableIndex"/>.</summary>
-    [Obsolete("Use AckableIndex")]
-    public LogIndex FlushedIndex
-    {
-        get => AckableIndex;
-        init => AckableIndex = value;
-    }
 
     /// <summary>Rejected append: the highest index at which the logs might match.</summary>
     public LogIndex HintIndex { get; init; }

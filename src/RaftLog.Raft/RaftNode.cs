@@ -85,14 +85,8 @@ public sealed class RaftNode
     /// <summary>The last index of the log, including entries not yet handed out.</summary>
     public LogIndex LastIndex => _state.Log.LastIndex;
 
-    /// <summary>
-    /// The highest index this replica may acknowledge, as set by <see cref="EntriesAckable(LogIndex, Term, long)"/>.
-    /// </summary>
+    /// <summary>The highest index this replica may acknowledge, as set by <see cref="EntriesAckable"/>.</summary>
     public LogIndex AckableIndex => _state.Log.AckableIndex;
-
-    /// <summary>The same as <see cref="AckableIndex"/>.</summary>
-    [Obsolete("Use AckableIndex")]
-    public LogIndex FlushedIndex => AckableIndex;
 
     /// <summary>On a leader, the base offset of the next proposal.</summary>
     public Offset EndOffset => _state.Log.EndOffset;
@@ -169,13 +163,6 @@ public sealed class RaftNode
         get => _follower.WantsCommits;
         set => _follower.WantsCommits = value;
     }
-
-    /// <summary>
-    /// True for a leader of three full replicas that can commit with either follower: both have acknowledged every
-    /// committed entry, and neither <see cref="WantsCommits"/>.
-    /// </summary>
-    [Obsolete("Compare the AckableIndex of each follower with CommitIndex")]
-    public bool HasSpareFollower => IsLeader && _leader.Peers.HasSpareFollower();
 
     /// <summary>True during a leadership transfer, when proposals are rejected.</summary>
     public bool IsTransferring => _leader.IsTransferring && IsLeader;
@@ -399,12 +386,6 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Reports that entries up to <paramref name="lastIndex"/>, which has the given term, may be acknowledged. Use this
-    /// overload only if the log drops in-flight completions on truncation; otherwise also pass the generation.
-    /// </summary>
-    public void EntriesAckable(LogIndex lastIndex, Term term) => EntriesAckable(lastIndex, term, _state.Log.Generation);
-
-    /// <summary>
     /// Reports that entries up to <paramref name="lastIndex"/> may be acknowledged: they are durable, or written in a
     /// group that requires no fsync. A replica that later loses them must restart with
     /// <see cref="RestoredState.IsSuspect"/>. Ignored if the log has since been truncated or reset
@@ -587,31 +568,6 @@ public sealed class RaftNode
     /// </summary>
     /// <param name="replicasMin">The number of non-witness voters, including the leader, that must store them.</param>
     public bool HasSpaceForRecords(int replicasMin) => !IsLeader || _leader.Space.HasSpaceForRecords(replicasMin);
-
-    /// <summary>The same as <see cref="EntriesAckable(LogIndex, Term)"/>.</summary>
-    [Obsolete("Use EntriesAckable")]
-    public void EntriesFlushed(LogIndex lastIndex, Term term) => EntriesAckable(lastIndex, term);
-
-    /// <summary>The same as <see cref="EntriesAckable(LogIndex, Term, long)"/>.</summary>
-    [Obsolete("Use EntriesAckable")]
-    public void EntriesFlushed(LogIndex lastIndex, Term term, long logGeneration) =>
-        EntriesAckable(lastIndex, term, logGeneration);
-
-    /// <summary>The same as <see cref="CountVotersHolding"/>.</summary>
-    [Obsolete("Use CountVotersHolding")]
-    public int CountVotersFlushed(LogIndex index) => CountVotersHolding(index);
-
-    /// <summary>The same as <see cref="IsQuiesced"/>.</summary>
-    [Obsolete("Use IsQuiesced")]
-    public bool IsAsleep => IsQuiesced;
-
-    /// <summary>The same as <see cref="MayQuiesce"/>.</summary>
-    [Obsolete("Use MayQuiesce")]
-    public bool MaySleep => MayQuiesce;
-
-    /// <summary>The same as <see cref="TryQuiesce"/>.</summary>
-    [Obsolete("Use TryQuiesce")]
-    public bool TryFallAsleep(NodeId leader, Term term, LogIndex lastIndex) => TryQuiesce(leader, term, lastIndex);
 
     /// <summary>Checks the invariants that hold between calls.</summary>
     /// <exception cref="InvariantBrokenException">An invariant is broken: the group must stop.</exception>

@@ -20,7 +20,7 @@ namespace RaftLog.Raft;
 /// <item><see cref="TruncateFrom"/>, if present: truncate the log from that index (inclusive).</item>
 /// <item>
 /// <see cref="Entries"/>: append them and continue without waiting. Once they are durable, call
-/// <see cref="RaftNode.EntriesAckable(LogIndex, Term, long)"/>. A truncation must be durable before a replacement entry
+/// <see cref="RaftNode.EntriesAckable"/>. A truncation must be durable before a replacement entry
 /// is reported.
 /// </item>
 /// <item>

@@ -26,14 +26,6 @@ public sealed record RestoredState
     /// </summary>
     public LogIndex AckableIndex { get; init; }
 
-    /// <summary>The same as <see cref="AckableIndex"/>.</summary>
-    [Obsolete("Use AckableIndex")]
-    public LogIndex FlushedIndex
-    {
-        get => AckableIndex;
-        init => AckableIndex = value;
-    }
-
     /// <summary>The highest index known to be committed: at least the boundary.</summary>
     public required LogIndex CommitIndex { get; init; }
 

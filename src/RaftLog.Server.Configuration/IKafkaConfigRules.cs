@@ -15,7 +15,7 @@ public interface IKafkaConfigRules
     IReadOnlyCollection<string> GroupNames { get; }
 
     /// <summary>The names allowed under <c>transactions</c>: <c>transaction.max.timeout.ms</c> and so on.</summary>
-    IReadOnlyCollection<string> TransactionNames => [];
+    IReadOnlyCollection<string> TransactionNames { get; }
 
     /// <summary>
     /// Validates <paramref name="value"/> for the known config <paramref name="name"/>. Returns the error, or null if

@@ -1,18 +1,16 @@
 using System.Globalization;
 using System.Net;
 using System.Text;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using Prometheus;
 
 namespace RaftLog.Server.Observability;
 
 /// <summary>
-/// Maps the admin endpoint: <c>/metrics</c>, <c>/healthz</c>, <c>/readyz</c>, <c>/startupz</c>, <c>/restartz</c> and an
-/// index at <c>/</c>.
+/// Serves the admin endpoint: <c>/metrics</c>, <c>/healthz</c>, <c>/readyz</c>, <c>/startupz</c>, <c>/restartz</c> and
+/// an index at <c>/</c>.
 /// </summary>
-public static class AdminEndpoints
+internal static class AdminEndpoints
 {
     private const string Index = """
         RaftLog admin endpoint
@@ -30,23 +28,10 @@ public static class AdminEndpoints
     private static readonly object Hidden = new();
     private static readonly object Authorized = new();
 
-    /// <summary>Maps the paths for one broker. They serve GET and HEAD; <c>/restartz</c> also PUT.</summary>
-    /// <param name="endpoints">The route builder.</param>
-    /// <param name="metrics">The metrics exported at <c>/metrics</c>.</param>
-    /// <param name="health">The source for the health checks.</param>
-    /// <returns><paramref name="endpoints"/>.</returns>
-    public static IEndpointRouteBuilder MapAdminEndpoints(
-        this IEndpointRouteBuilder endpoints,
-        BrokerMetrics metrics,
-        IBrokerHealth health
-    )
-    {
-        foreach (var (path, handler) in Routes(metrics, health))
-            endpoints.Map(path, handler);
-        return endpoints;
-    }
-
-    /// <summary>Serves the same paths without ASP.NET Core's routing. Case and a trailing slash are ignored.</summary>
+    /// <summary>
+    /// Creates the handler of one broker's paths, which serve GET and HEAD; <c>/restartz</c> also PUT. Case and a
+    /// trailing slash are ignored.
+    /// </summary>
     internal static RequestDelegate CreateHandler(BrokerMetrics metrics, IBrokerHealth health)
     {
         var routes = Routes(metrics, health);

@@ -15,7 +15,7 @@ public interface IBrokerHealth
     /// Returns this broker's reasons against restarting the next broker now, as human-readable clauses. Empty if a
     /// restart is safe as far as this broker knows; <c>/restartz</c> also queries the other brokers. Thread-safe.
     /// </summary>
-    IReadOnlyList<string> ReasonsAgainstRestart() => ["restart safety is unknown"];
+    IReadOnlyList<string> ReasonsAgainstRestart();
 }
 
 /// <summary>A broker's lifecycle state.</summary>

@@ -61,11 +61,11 @@ public interface IDisk
 
     /// <summary>Returns an identity that distinguishes a file from any copy of it, and survives a rename.</summary>
     /// <returns>Null if the file system or the operating system does not report birth times.</returns>
-    FileIdentity? Identify(string path) => null;
+    FileIdentity? Identify(string path);
 
     /// <summary>
     /// True if <see cref="Rename"/> may replace a file non-atomically, by removing the target first. A crash between
     /// the two steps leaves the source file in place and no target file.
     /// </summary>
-    bool ReplacesInTwoSteps => false;
+    bool ReplacesInTwoSteps { get; }
 }

@@ -33,7 +33,7 @@ public interface IDiskFile : IDisposable
     /// Has the same result as <c>Write</c>, for bytes that are fsynced next and not read soon. If the write ends at a
     /// multiple of <see cref="BlockBytes"/>, it may bypass the page cache and wait for the disk.
     /// </summary>
-    void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position) => Write(pieces, position);
+    void WriteDirect(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position);
 
     /// <summary>Truncates the file, or extends it with zeros.</summary>
     void SetLength(long length);
@@ -41,10 +41,10 @@ public interface IDiskFile : IDisposable
     /// <summary>
     /// Extends the file to <paramref name="length"/>, and allocates disk blocks for all of it where the system can.
     /// </summary>
-    void Allocate(long length) => SetLength(length);
+    void Allocate(long length);
 
     /// <summary>Advises the system to evict a synced range from the page cache. Never throws.</summary>
-    void DropCachedPages(long position, long length) { }
+    void DropCachedPages(long position, long length);
 
     /// <summary>
     /// Makes the data and the length durable (fdatasync). A failure must not be retried: the kernel may have marked the

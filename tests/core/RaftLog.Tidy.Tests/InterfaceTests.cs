@@ -7,19 +7,6 @@ namespace RaftLog.Tidy.Tests;
 /// </summary>
 public partial class InterfaceTests
 {
-    /// <summary>
-    /// Applications may implement these interfaces, which <c>BrokerServer</c> and <c>RaftLog.Raft</c> expose. The
-    /// listed members were released with default bodies, and removing those would break such applications.
-    /// </summary>
-    private static readonly Dictionary<string, string[]> ReleasedDefaults = new()
-    {
-        ["IBrokerHealth"] = ["ReasonsAgainstRestart"],
-        ["IDisk"] = ["Identify", "ReplacesInTwoSteps"],
-        ["IDiskFile"] = ["WriteDirect", "Allocate", "DropCachedPages"],
-        ["IKafkaConfigRules"] = ["TransactionNames"],
-        ["ILogView"] = ["PendingBytes"],
-    };
-
     [Fact]
     public void Interfaces_of_the_broker_have_no_default_bodies()
     {
@@ -28,29 +15,7 @@ public partial class InterfaceTests
             .Where(static path => path.StartsWith("src/", StringComparison.Ordinal))
             .SelectMany(static path => WithDefaultBodies(Repository.Read(path)));
 
-        Assert.Equal(ReleasedDefaults.Keys.Order(StringComparer.Ordinal), found.Order(StringComparer.Ordinal));
-    }
-
-    [Fact]
-    public void No_class_in_the_repository_inherits_a_default_body()
-    {
-        var classes = (
-            from path in Repository.Files(".cs")
-            from type in Class().Matches(Repository.Read(path))
-            from released in ReleasedDefaults
-            where type.Groups["bases"].Captures.Any(name => name.Value == released.Key)
-            from member in released.Value
-            select (
-                Name: $"{path}: {type.Groups["name"].Value}.{member}",
-                IsDeclared: Regex.IsMatch(type.Groups["members"].Value, $@"public [^=;]*\b{member}\b")
-            )
-        ).ToList();
-
-        Assert.Contains(
-            ("tests/core/RaftLog.Storage.Tests/Disks/TwoStepDisk.cs: TwoStepDisk.ReplacesInTwoSteps", true),
-            classes
-        );
-        Assert.Empty(classes.Where(static each => !each.IsDeclared).Select(static each => each.Name));
+        Assert.Empty(found);
     }
 
     [Theory]
@@ -75,13 +40,6 @@ public partial class InterfaceTests
         RegexOptions.Multiline
     )]
     private static partial Regex Declaration();
-
-    /// <summary>Matches a class with base types. The lookahead lets nested classes match too.</summary>
-    [GeneratedRegex(
-        @"^(?<indent> *)(?:[a-z]+ )*class (?<name>\w+)(?:\([^)]*\))?\s*:(?:[\s,]*(?<bases>\w+)\b)+\s*\{(?=(?<members>(?s:.*?))^\k<indent>\})",
-        RegexOptions.Multiline
-    )]
-    private static partial Regex Class();
 
     /// <summary>Matches a comment, a static member, or accessors without bodies.</summary>
     [GeneratedRegex(@"//.*|\bstatic (?!virtual )[^;{]*;|\{(?: (?:get|set|init);)+ \}")]

@@ -27,7 +27,6 @@ public sealed class AdminEndpointsTests : IAsyncLifetime
             new MetricsOptions(),
             new MetricNames(new Dictionary<short, string>(), _ => "")
         );
-        _application.MapGroup("/routed").MapAdminEndpoints(metrics, _health);
         _application.MapFallback(AdminEndpoints.CreateHandler(metrics, _health));
     }
 
@@ -136,16 +135,13 @@ public sealed class AdminEndpointsTests : IAsyncLifetime
     [InlineData("GET", "/metrics/", 200)]
     [InlineData("GET", "/metrics/more", 404)]
     [InlineData("DELETE", "/readyz", 405)]
-    public async Task Paths_match_with_and_without_routing(string method, string path, int status)
+    public async Task Paths_and_methods_are_matched(string method, string path, int status)
     {
-        foreach (var prefix in new[] { "", "/routed" })
-        {
-            using var request = new HttpRequestMessage(new HttpMethod(method), prefix + path);
-            using var response = await _client.SendAsync(request, TestContext.Current.CancellationToken);
+        using var request = new HttpRequestMessage(new HttpMethod(method), path);
+        using var response = await _client.SendAsync(request, TestContext.Current.CancellationToken);
 
-            Assert.Equal(status, (int)response.StatusCode);
-            Assert.Equal(status == 405 ? ["GET", "HEAD"] : [], response.Content.Headers.Allow);
-        }
+        Assert.Equal(status, (int)response.StatusCode);
+        Assert.Equal(status == 405 ? ["GET", "HEAD"] : [], response.Content.Headers.Allow);
     }
 
     private async Task<(HttpStatusCode Status, string Text)> GetAsync(string path)
