@@ -7,7 +7,7 @@ namespace RaftLog.Client;
 /// <remarks>
 /// Cancelling a call cancels only the wait: the cluster may still apply the change. Changes propagate to brokers
 /// asynchronously, so a describe call may briefly return stale data. The interface exists for mocks and decorators;
-/// later releases may add members with default implementations.
+/// later releases may add members.
 /// </remarks>
 public interface IRaftLogAdminClient
 {
@@ -107,7 +107,7 @@ public interface IRaftLogAdminClient
     Task<IReadOnlyDictionary<string, ConfigValue>> DescribeGroupConfigAsync(
         string groupId,
         CancellationToken ct = default
-    ) => throw new NotSupportedException();
+    );
 
     /// <summary>
     /// Sets group configs, such as <c>share.delivery.count.limit</c>. A null value restores the default.
@@ -117,13 +117,13 @@ public interface IRaftLogAdminClient
         string groupId,
         IReadOnlyDictionary<string, string?> changes,
         CancellationToken ct = default
-    ) => throw new NotSupportedException();
+    );
 
     /// <summary>Returns a share group's progress in the partitions where it has started.</summary>
     Task<IReadOnlyDictionary<TopicPartition, ShareOffset>> ListShareOffsetsAsync(
         string groupId,
         CancellationToken ct = default
-    ) => throw new NotSupportedException();
+    );
 
     /// <summary>
     /// Makes a share group start over at these offsets, and forget their delivery counts. Creates the group if needed.
@@ -133,12 +133,11 @@ public interface IRaftLogAdminClient
         string groupId,
         IReadOnlyDictionary<TopicPartition, long> offsets,
         CancellationToken ct = default
-    ) => throw new NotSupportedException();
+    );
 
     /// <summary>Deletes a share group's progress in a topic.</summary>
     /// <exception cref="RaftLogException">The group has members, or no offsets in the topic.</exception>
-    Task DeleteShareOffsetsAsync(string groupId, string topic, CancellationToken ct = default) =>
-        throw new NotSupportedException();
+    Task DeleteShareOffsetsAsync(string groupId, string topic, CancellationToken ct = default);
 
     /// <summary>
     /// Removes members from a group, so that it rebalances without waiting for a session timeout. A member that is

@@ -35,8 +35,8 @@ public interface IRaftLogProducer<TKey, TValue> : IAsyncDisposable
     Task FlushAsync(CancellationToken ct = default);
 
     /// <inheritdoc cref="Producer{TKey,TValue}.CreateFlushScope" path="/summary"/>
-    /// <remarks>The default implementation returns this producer. A decorator should wrap the inner scope.</remarks>
-    IRaftLogProducer<TKey, TValue> CreateFlushScope() => this;
+    /// <remarks>A decorator should wrap the inner scope.</remarks>
+    IRaftLogProducer<TKey, TValue> CreateFlushScope();
 
     /// <inheritdoc cref="Producer{TKey,TValue}.InitTransactionsAsync"/>
     Task InitTransactionsAsync(CancellationToken ct = default);

@@ -85,9 +85,6 @@ public sealed class ShareDelivery<TKey, TValue>
         return AcknowledgeAsync(Acknowledgement.Failed(ShareOutcome.Released, reason, delay));
     }
 
-    /// <inheritdoc cref="ReleaseAsync(TimeSpan?, string)"/>
-    public Task<bool> ReleaseAsync(TimeSpan? delay) => ReleaseAsync(delay, reason: null);
-
     /// <summary>Sends the record to the group's dead-letter topic, or discards it if the group has none.</summary>
     /// <param name="reason">
     /// The failure, for the dead letter. The broker keeps 512 bytes of it. Apache Kafka ignores it.
