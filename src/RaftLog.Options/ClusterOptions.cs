@@ -20,10 +20,6 @@ public sealed class ClusterOptions
     /// </summary>
     public TimeSpan ElectionTimeout { get; set; } = TimeSpan.FromMilliseconds(600);
 
-    /// <summary>Has no effect: a leader sends each append to all followers at once.</summary>
-    [Obsolete("Has no effect; remove the assignment")]
-    public bool ReplicationLinger { get; set; } = true;
-
     /// <summary>
     /// How long a broker must run without a restart or missed heartbeats before it gets its preferred leaderships back.
     /// </summary>

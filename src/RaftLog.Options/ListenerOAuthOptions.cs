@@ -24,24 +24,8 @@ public sealed class ListenerOAuthOptions
     /// </summary>
     public string? JwksFile { get; set; }
 
-    /// <summary>The former name of <see cref="JwksFile"/>.</summary>
-    [Obsolete("Use JwksFile")]
-    public string? KeysFile
-    {
-        get => JwksFile;
-        set => JwksFile = value;
-    }
-
     /// <summary>The issuer's JWKS URL. It must use <c>https</c>, or <c>http</c> on a loopback address.</summary>
     public string? JwksUrl { get; set; }
-
-    /// <summary>The former name of <see cref="JwksUrl"/>.</summary>
-    [Obsolete("Use JwksUrl")]
-    public string? KeysUrl
-    {
-        get => JwksUrl;
-        set => JwksUrl = value;
-    }
 
     /// <summary>A file with a bearer token for the discovery and JWKS requests. It is read for each request.</summary>
     public string? JwksTokenFile { get; set; }

@@ -34,14 +34,6 @@ public sealed class ListenerTlsOptions
     /// </summary>
     public string? Revoked { get; set; }
 
-    /// <summary>The former name of <see cref="Revoked"/>.</summary>
-    [Obsolete("Use Revoked")]
-    public string? Withdrawn
-    {
-        get => Revoked;
-        set => Revoked = value;
-    }
-
     /// <summary>
     /// Kafka's <c>ssl.principal.mapping.rules</c>, which map a client certificate's subject to a principal name:
     /// <c>RULE:CN=(.*?),.*/$1/L,DEFAULT</c>. Null uses the whole subject.

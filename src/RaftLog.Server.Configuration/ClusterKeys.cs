@@ -68,14 +68,6 @@ internal static class ClusterKeys
                 (o, v) => o.ElectionTimeout = v,
                 "How long a leader may be silent before a replica campaigns, in whole steps of 50 ms; each replica waits a random time between this and twice this. At least three times `cluster.heartbeat`."
             ),
-            Flag(
-                "replicationLinger",
-#pragma warning disable CS0618 // A released key stays accepted.
-                o => o.ReplicationLinger,
-                (o, v) => o.ReplicationLinger = v,
-#pragma warning restore CS0618
-                "Obsolete, and has no effect: a leader sends each append to all followers at once."
-            ),
             Key(
                 "preferredLeaderDelay",
                 new Duration(TimeSpan.Zero, TimeSpan.FromHours(1)),

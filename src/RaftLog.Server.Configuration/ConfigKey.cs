@@ -8,15 +8,6 @@ internal abstract class ConfigKey(string name, string doc)
 {
     public string Name => name;
 
-    /// <summary>
-    /// The name that earlier releases used for this value. Every source accepts it; errors and listings show
-    /// <see cref="Name"/>.
-    /// </summary>
-    public string? Alias { get; init; }
-
-    /// <summary>The name, followed by the alias if there is one.</summary>
-    public string[] AcceptedNames => Alias is null ? [Name] : [Name, Alias];
-
     /// <summary>The key's description in the reference documentation, in one or two sentences.</summary>
     public string Doc => doc;
 
@@ -83,12 +74,10 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
     {
         foreach (var (name, child) in mapping.Children)
         {
-            var key = keys.FirstOrDefault(k => k.Name == name || k.Alias == name);
-            var childPath = Join(path, key?.Name ?? name);
+            var key = keys.FirstOrDefault(k => k.Name == name);
+            var childPath = Join(path, name);
             errors.SetOrigin(childPath, child.Origin);
-            if (key is not null && key.Name != name && mapping.Children.ContainsKey(key.Name))
-                errors.Add(child.Origin, childPath, $"duplicate key; remove its alias '{name}'");
-            else if (key is not null)
+            if (key is not null)
                 key.Bind(owner, child, childPath, errors);
             else if (FollowsPassword(mapping, child))
                 errors.Add(child.Origin, path, "unknown key after the password; quote a password that has a comma");
@@ -132,15 +121,13 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
 /// <param name="JsonSchema">
 /// The JSON schema of the value. For a list, the schema of its single-string form, if any.
 /// </param>
-/// <param name="Alias">The name that earlier releases used, if any.</param>
 internal sealed record KeyDescription(
     string Path,
     KeyShape Shape,
     string? Default,
     string Bounds,
     string Doc,
-    string JsonSchema,
-    string? Alias = null
+    string JsonSchema
 );
 
 /// <summary>A key with one value.</summary>
@@ -191,8 +178,7 @@ internal sealed class ValueKey<TOwner, TValue>(
                 IsRequired ? null : type.Format(get(owner)),
                 type.Bounds ?? "",
                 Doc,
-                type.JsonSchema,
-                Alias
+                type.JsonSchema
             )
         );
 

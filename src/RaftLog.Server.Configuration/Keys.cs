@@ -24,9 +24,8 @@ internal static class Keys<TSection>
         string label,
         Func<TSection, string?> get,
         Action<TSection, string?> set,
-        string doc,
-        string? alias = null
-    ) => new(name, new OptionalText(new Text(label)), get, set, doc) { Alias = alias };
+        string doc
+    ) => new(name, new OptionalText(new Text(label)), get, set, doc);
 
     /// <summary>Declares the path of an optional file.</summary>
     internal static ValueKey<TSection, string?> FileKey(

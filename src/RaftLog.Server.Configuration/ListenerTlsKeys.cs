@@ -63,8 +63,7 @@ internal static class ListenerTlsKeys
                 "a file",
                 o => o.Revoked,
                 (o, v) => o.Revoked = v,
-                "Revoked client certificates, or CRLs, PEM. The file may be empty; a new entry also closes that client's open connections.",
-                alias: "withdrawn"
+                "Revoked client certificates, or CRLs, PEM. The file may be empty; a new entry also closes that client's open connections."
             ),
             TextKey(
                 "principalRules",

@@ -219,9 +219,6 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, ConfigNode tree, 
 
     private void Put(ConfigNode parent, ConfigKey key, bool isLast, string path, ConfigNode value)
     {
-        // An override also replaces a value that the file sets under the key's alias.
-        if (key.Alias is { } alias)
-            parent.Children.Remove(alias);
         if (!isLast && key.Shape == KeyShape.Value)
             errors.Add(value.Origin, path, "is a value and has no subkeys");
         else if (key.Shape is KeyShape.Section or KeyShape.KafkaConfigs)
@@ -263,7 +260,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, ConfigNode tree, 
 
     private static ConfigKey? Find(IReadOnlyList<ConfigKey> keys, string segment, bool isEnvironment) =>
         keys.FirstOrDefault(k =>
-            k.AcceptedNames.Contains(segment, isEnvironment ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal)
+            k.Name.Equals(segment, isEnvironment ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal)
         );
 
     /// <summary>Shell variable names cannot contain dots, so they spell Kafka config names with underscores.</summary>

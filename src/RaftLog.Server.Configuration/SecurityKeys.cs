@@ -191,16 +191,14 @@ internal static class SecurityKeys
                 "a file",
                 o => o.JwksFile,
                 (o, v) => o.JwksFile = v,
-                "A file with the issuer's public keys, as a JWK set. A changed file is reloaded within seconds.",
-                alias: "keysFile"
+                "A file with the issuer's public keys, as a JWK set. A changed file is reloaded within seconds."
             ),
             Keys<ListenerOAuthOptions>.TextKey(
                 "jwksUrl",
                 "an address",
                 o => o.JwksUrl,
                 (o, v) => o.JwksUrl = v,
-                "The issuer's `jwks_uri`, instead of `jwksFile`. `https`, or `http` on this machine.",
-                alias: "keysUrl"
+                "The issuer's `jwks_uri`, instead of `jwksFile`. `https`, or `http` on this machine."
             ),
             Keys<ListenerOAuthOptions>.TextKey(
                 "jwksTokenFile",

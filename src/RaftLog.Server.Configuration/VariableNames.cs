@@ -27,15 +27,15 @@ internal static class VariableNames
 
     private static string? Find(IReadOnlyList<ConfigKey> keys, string normalized)
     {
-        foreach (var (key, name) in keys.SelectMany(static k => k.AcceptedNames, static (k, n) => (k, n)))
+        foreach (var key in keys)
         {
-            var own = Normalize(name);
+            var own = Normalize(key.Name);
             if (
                 normalized.StartsWith(own, StringComparison.Ordinal)
                 && FindSuffix(key, normalized[own.Length..]) is { } rest
             )
             {
-                return Separator + name.ToUpperInvariant() + rest;
+                return Separator + key.Name.ToUpperInvariant() + rest;
             }
         }
 

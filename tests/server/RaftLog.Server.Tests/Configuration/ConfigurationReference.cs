@@ -25,8 +25,7 @@ internal static class ConfigurationReference
                 _ => $"`{key.Default}`",
             };
             var name = key.Shape == KeyShape.Value ? $"`{key.Path}`" : $"**`{key.Path}`**";
-            var alias = key.Alias is null ? "" : $" Alias: `{key.Alias}`.";
-            text.Append($"| {name} | {fallback} | {key.Bounds} | {key.Doc}{alias} |\n");
+            text.Append($"| {name} | {fallback} | {key.Bounds} | {key.Doc} |\n");
         });
         return text.ToString();
     }
@@ -41,10 +40,7 @@ internal static class ConfigurationReference
         {
             var dot = key.Path.LastIndexOf('.');
             var node = NodeOf(key);
-            var (container, name) = (containers[dot < 0 ? "" : key.Path[..dot]], key.Path[(dot + 1)..]);
-            container.Add(name, node);
-            if (key.Alias is { } alias)
-                container.Add(alias, NodeOf(key with { Doc = $"Alias of `{name}`." }));
+            containers[dot < 0 ? "" : key.Path[..dot]].Add(key.Path[(dot + 1)..], node);
             if (key.Shape == KeyShape.Section)
                 containers.Add(key.Path, PropertiesOf(node));
             if (key.Shape == KeyShape.List)
