@@ -53,8 +53,7 @@ internal sealed class CommandTree : CliRootCommand
         Add(
             new Command("mirror", "Copy topics and groups from another cluster, with the same offsets (RaftLog only).")
             {
-                new MirrorStartVerb(isCheck: true) { Hidden = true },
-                new MirrorStartVerb(isCheck: false),
+                new MirrorStartVerb(),
                 new MirrorStatus(),
                 new MirrorStopVerb(),
                 new MirrorPromote(),
@@ -190,10 +189,14 @@ internal sealed class CommandTree : CliRootCommand
                 new BalancerExclusion(excludes: true),
                 new BalancerExclusion(excludes: false),
             },
-            Reassignments(),
+            new Command("reassignments", "List, throttle or cancel partition reassignments.")
+            {
+                new ReassignmentsList(),
+                new ReassignmentsThrottle(),
+                new ReassignmentsCancel(),
+            },
             new BackUp(),
             new ListBackups(),
-            new VerifyBackup { Hidden = true },
             new RestoreBackup(),
             new DetachBackup(),
             new Command("features", "List or upgrade cluster-wide feature levels.")
@@ -202,18 +205,6 @@ internal sealed class CommandTree : CliRootCommand
                 new FeaturesUpgrade(),
             },
         };
-
-    private static Command Reassignments()
-    {
-        var reassignments = new Command("reassignments", "List, throttle or cancel partition reassignments.")
-        {
-            new ReassignmentsList(),
-            new ReassignmentsThrottle(),
-            new ReassignmentsCancel(),
-        };
-        reassignments.Aliases.Add("moves");
-        return reassignments;
-    }
 
     private static Command Explain() =>
         new("explain", "Diagnose a stalled partition, a lagging group or slow produce requests.")

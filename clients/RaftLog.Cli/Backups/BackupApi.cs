@@ -136,12 +136,9 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
     }
 
     /// <summary>Reads the objects of each partition's newest manifest.</summary>
-    internal async Task<(long Bytes, List<BackupProblem> Problems)> VerifyChecksumsAsync(
-        string id,
-        IEnumerable<BackupPartition> partitions
-    )
+    internal async Task<List<BackupProblem>> VerifyChecksumsAsync(string id, IEnumerable<BackupPartition> partitions)
     {
-        var (bytes, problems) = (0L, new List<BackupProblem>());
+        List<BackupProblem> problems = [];
         foreach (var partition in partitions.Where(static each => each.Bytes > 0))
         {
             for (Int64Text? next = partition.StartOffset; next is not null; )
@@ -155,11 +152,11 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
                 problems.AddRange(
                     receipt.Problems.Select(each => new BackupProblem(partition.Topic, partition.Partition, each))
                 );
-                (bytes, next) = (bytes + receipt.Bytes, receipt.NextOffset);
+                next = receipt.NextOffset;
             }
         }
 
-        return (bytes, problems);
+        return problems;
     }
 
     internal Task<BackupReceipt> SkipLostAsync(string topic, IReadOnlyList<LostOffsets> offsets) =>

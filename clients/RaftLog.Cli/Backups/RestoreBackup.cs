@@ -113,7 +113,7 @@ internal sealed class RestoreBackup : RestoreVerb
         api.Run.Terminal.WriteInfo("Verifying every checksum; --quick skips this.");
 
         // A partition with a problem is reported already, and may be restored from an earlier manifest.
-        var (_, corrupt) = await api.VerifyChecksumsAsync(
+        var corrupt = await api.VerifyChecksumsAsync(
             contents.Id,
             contents.Partitions.Where(static each => each.Problems.Count == 0)
         );

@@ -20,7 +20,6 @@ internal sealed class PartitionReassign : PartitionVerb
             "raftlog partition reassign orders-0 --to 2,3,1"
         )
     {
-        Aliases.Add("move");
         _to.Required = true;
         Add(_to);
     }

@@ -2,10 +2,9 @@ using RaftLog.Admin.Models;
 
 namespace RaftLog.Cli.Mirrors;
 
-/// <summary><c>raftlog mirror start</c>, and <c>raftlog mirror check</c>, a hidden alias of its dry run.</summary>
+/// <summary><c>raftlog mirror start</c></summary>
 internal sealed class MirrorStartVerb : Verb
 {
-    private readonly bool _isCheck;
     private readonly Argument<string> _source = MirrorApi.SourceArgument();
     private readonly Option<string[]> _topics = MirrorApi.PatternsOption(
         "--topics",
@@ -31,27 +30,22 @@ internal sealed class MirrorStartVerb : Verb
         Description = "Start although the check finds errors. The affected topics and groups are not copied.",
     };
 
-    internal MirrorStartVerb(bool isCheck)
+    internal MirrorStartVerb()
         : base(
-            isCheck ? "check" : "start",
-            isCheck
-                ? $"List what would keep a mirror from being complete: missing ACLs, clashing names, rejected configs, and users.\n{MirrorApi.RaftLogOnly}"
-                : $"Create read-only copies of a source's topics, and follow its records, configs and group offsets.\nRepeat it to resume a mirror, or to change the given options. --dry-run lists what would keep it from being complete. {MirrorApi.RaftLogOnly}",
-            $"raftlog mirror {(isCheck ? "check" : "start")} kafka",
-            $"raftlog mirror {(isCheck ? "check" : "start")} kafka --topics 'payments*' --groups billing --rate 50MiB"
+            "start",
+            $"Create read-only copies of a source's topics, and follow its records, configs and group offsets.\nRepeat it to resume a mirror, or to change the given options. --dry-run lists what would keep it from being complete. {MirrorApi.RaftLogOnly}",
+            "raftlog mirror start kafka",
+            "raftlog mirror start kafka --topics 'payments*' --groups billing --rate 50MiB"
         )
     {
-        _isCheck = isCheck;
         Add(_source);
-        foreach (var option in (Option[])[_topics, _excluded, _groups, _replicationFactor, _rate])
+        foreach (var option in (Option[])[_topics, _excluded, _groups, _replicationFactor, _rate, _force])
             Add(option);
-        if (!isCheck)
-            Add(_force);
     }
 
     internal override async Task RunAsync(Invocation run)
     {
-        var (source, isDryRun) = (run.Get(_source), _isCheck || run.IsDryRun);
+        var (source, isDryRun) = (run.Get(_source), run.IsDryRun);
         var settings = new MirrorSettings(
             MirrorApi.PatternsOf(run, _topics),
             MirrorApi.PatternsOf(run, _excluded),
@@ -62,7 +56,7 @@ internal sealed class MirrorStartVerb : Verb
         var api = await MirrorApi.OpenAsync(run, source);
         var receipt = await api.PostAsync(
             "start",
-            new MirrorStart(settings, !_isCheck && run.Get(_force), isDryRun),
+            new MirrorStart(settings, run.Get(_force), isDryRun),
             ApiJson.Default.MirrorStart
         );
         var error = receipt.IsApplied ? null : MirrorRows.FirstError(receipt.Problems);
@@ -85,11 +79,7 @@ internal sealed class MirrorStartVerb : Verb
             receipt.IsApplied ? run.WithConnectionFlags($"Mirroring {selection}. Follow it with: raftlog mirror status")
             : error is null ? $"Ready to mirror {selection}."
             : $"Checked {selection}.";
-        run.Output.ItemWithMessage(
-            _isCheck ? "MirrorCheck" : "MirrorStart",
-            row,
-            [summary, .. MirrorRows.LinesOf(run, receipt.Problems)]
-        );
+        run.Output.ItemWithMessage("MirrorStart", row, [summary, .. MirrorRows.LinesOf(run, receipt.Problems)]);
         if (error is not null)
             throw new CliException(
                 ExitCode.Conflict,

@@ -96,7 +96,7 @@ reads_the_rest_once() {
   done
 }
 
-check_warns_of() { gives "any(.item.problems[]; .code == \"$1\" and (tostring | contains(\"$2\")))" mirror check kafka --profile new; }
+check_warns_of() { gives "any(.item.problems[]; .code == \"$1\" and (tostring | contains(\"$2\")))" mirror start kafka --dry-run --profile new; }
 
 require "Kafka starts" start_source
 require "the brokers start" start_target

@@ -194,7 +194,7 @@ public class MirrorCheckpointTests
         await pair.CreateAsync("personal", records: 1);
         await pair.MirrorAsync("--exclude personal");
 
-        var check = await pair.AtTarget.DoAsync("mirror check kafka --exclude scratch -o json");
+        var check = await pair.AtTarget.DoAsync("mirror start kafka --dry-run --exclude scratch -o json");
 
         Assert.Contains("noLongerExcluded", MirrorPair.CodesOf(check.Item));
     }

@@ -120,7 +120,7 @@ public class MirrorFeatureTests
         await pair.WriteAsync("orders", records: 5);
         await pair.AtSource.DoAsync("topic trim orders --before @13 --yes");
         await pair.AssertCopiedAsync("orders");
-        await pair.AtTarget.DoAsync("cluster verify");
+        await pair.AtTarget.DoAsync("cluster backup");
     }
 
     [Fact]

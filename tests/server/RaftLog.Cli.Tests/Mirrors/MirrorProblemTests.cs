@@ -19,18 +19,6 @@ public class MirrorProblemTests
     }
 
     [Fact]
-    public async Task Check_is_a_hidden_alias_of_the_dry_run()
-    {
-        await using var pair = await MirrorPair.StartAsync();
-        await pair.CreateAsync("orders", records: 1);
-
-        var check = await pair.AtTarget.DoAsync("mirror check kafka");
-
-        Assert.Equal((await pair.AtTarget.DoAsync("mirror start kafka --dry-run")).Out, check.Out);
-        Assert.DoesNotContain("  check ", (await pair.AtTarget.DoAsync("mirror --help")).Out, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task The_check_lists_missing_acls_clashing_names_and_users_and_changes_nothing()
     {
         await using var pair = await MirrorPair.StartAsync();
@@ -39,7 +27,7 @@ public class MirrorProblemTests
         await pair.Source.Client.Admin.CreateAclsAsync([DenyRead("secret")], Ct);
         await pair.AtTarget.DoAsync("topic create taken");
 
-        var check = (await pair.AtTarget.RunAsync("mirror check kafka -o json")).Fails(ExitCode.Conflict);
+        var check = (await pair.AtTarget.RunAsync("mirror start kafka --dry-run -o json")).Fails(ExitCode.Conflict);
 
         Assert.Superset(
             new HashSet<string> { "nameClash", "unauthorized", "users" },
@@ -56,7 +44,7 @@ public class MirrorProblemTests
         );
         (await pair.AtTarget.RunAsync("mirror start kafak")).Fails(ExitCode.NotFound, "kafka");
         (await pair.AtTarget.RunAsync("topic describe orders")).Fails(ExitCode.NotFound);
-        await pair.AtTarget.DoAsync("mirror check kafka --exclude secret,taken");
+        await pair.AtTarget.DoAsync("mirror start kafka --dry-run --exclude secret,taken");
     }
 
     [Fact]
@@ -65,7 +53,7 @@ public class MirrorProblemTests
         await using var pair = await MirrorPair.StartAsync(sourceBrokers: 3);
         await pair.CreateAsync("orders", records: 1, configs: "-r 2");
 
-        var check = await pair.AtTarget.DoAsync("mirror check kafka -o json");
+        var check = await pair.AtTarget.DoAsync("mirror start kafka --dry-run -o json");
 
         Assert.Contains("fewerReplicas", MirrorPair.CodesOf(check.Item));
     }
@@ -79,7 +67,7 @@ public class MirrorProblemTests
         await pair.AtTarget.DoAsync("mirror stop kafka");
         await pair.AtTarget.DoAsync("mirror promote kafka --force --yes");
 
-        var excluded = await pair.AtTarget.DoAsync("mirror check kafka --exclude orders -o json");
+        var excluded = await pair.AtTarget.DoAsync("mirror start kafka --dry-run --exclude orders -o json");
         var started = await pair.AtTarget.DoAsync("mirror start kafka -o json");
 
         Assert.DoesNotContain("nameClash", MirrorPair.CodesOf(excluded.Item));
@@ -93,9 +81,11 @@ public class MirrorProblemTests
         await using var pair = await MirrorPair.StartAsync();
         var patterns = Enumerable.Range(0, 300).Select(static i => $"t{i}").ToList();
 
-        var check = await pair.AtTarget.RunAsync($"mirror check kafka -o json --topics {string.Join(',', patterns)}");
+        var check = await pair.AtTarget.RunAsync(
+            $"mirror start kafka --dry-run -o json --topics {string.Join(',', patterns)}"
+        );
         var tooLong = await pair.AtTarget.RunAsync(
-            $"mirror check kafka --topics {string.Join(',', patterns.Select(static each => each.PadRight(1000, 'x')))}"
+            $"mirror start kafka --dry-run --topics {string.Join(',', patterns.Select(static each => each.PadRight(1000, 'x')))}"
         );
 
         Assert.InRange(MirrorPair.CodesOf(check.Fails(ExitCode.Conflict).Item).Length, 100, 110);
@@ -194,7 +184,7 @@ public class MirrorProblemTests
         await pair.AtTarget.DoAsync("mirror start kafka");
 
         Assert.Equal(["sal*"], await pair.AwaitProblemAsync("topicsHidden"));
-        Assert.DoesNotContain("topicsHidden", await CodesAsync("mirror check kafka --exclude sal*"));
+        Assert.DoesNotContain("topicsHidden", await CodesAsync("mirror start kafka --dry-run --exclude sal*"));
         Assert.Equal(["topicsHidden"], await CodesAsync("mirror promote kafka --yes"));
 
         async Task<string[]> CodesAsync(string command) =>
@@ -207,14 +197,14 @@ public class MirrorProblemTests
         await using var pair = await MirrorPair.StartAsync();
         await pair.CreateAsync("orders", records: 1);
         await pair.CommitAtSourceAsync("billing", "orders", 1);
-        Assert.DoesNotContain("groupsHidden", await CodesAsync("mirror check kafka"));
+        Assert.DoesNotContain("groupsHidden", await CodesAsync("mirror start kafka --dry-run"));
         await pair.Source.Client.Admin.DeleteAclsAsync(
             [AclFilter.Of(new(MirrorPair.Principal, AclOperation.Describe, AclResource.Cluster, AclRule.ClusterName))],
             Ct
         );
 
-        Assert.Contains("groupsHidden", await CodesAsync("mirror check kafka"));
-        Assert.DoesNotContain("groupsHidden", await CodesAsync("mirror check kafka --groups billing"));
+        Assert.Contains("groupsHidden", await CodesAsync("mirror start kafka --dry-run"));
+        Assert.DoesNotContain("groupsHidden", await CodesAsync("mirror start kafka --dry-run --groups billing"));
         await pair.MirrorAsync("--groups billing,audit*");
         Assert.Equal(["audit*"], await pair.AwaitProblemAsync("groupsHidden"));
         Assert.Equal(["groupsHidden"], await CodesAsync("mirror promote kafka --yes"));
@@ -229,7 +219,7 @@ public class MirrorProblemTests
         await using var pair = await MirrorPair.StartAsync();
         await pair.Source.Client.Admin.SetUserPasswordAsync(LiveCluster.MirrorUser, "another password", ct: Ct);
 
-        var check = (await pair.AtTarget.RunAsync("mirror check kafka")).Fails(
+        var check = (await pair.AtTarget.RunAsync("mirror start kafka --dry-run")).Fails(
             ExitCode.Conflict,
             "SASL_AUTHENTICATION_FAILED",
             "mirrorSources"
@@ -295,7 +285,7 @@ public class MirrorProblemTests
         Assert.Equal(["orders-0"], await pair.AwaitProblemAsync("recreated"));
         Assert.Contains(
             "recreated",
-            MirrorPair.CodesOf((await pair.AtTarget.DoAsync("mirror check kafka -o json")).Item)
+            MirrorPair.CodesOf((await pair.AtTarget.DoAsync("mirror start kafka --dry-run -o json")).Item)
         );
         await ExplainOutput.ByAsync(pair.AtTarget, "partition orders-0", "mirrorFailed");
         Assert.Equal(copied, await MirrorPair.ReadAsync(pair.Target, "orders"));

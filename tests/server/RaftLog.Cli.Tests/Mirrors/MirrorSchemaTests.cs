@@ -181,7 +181,7 @@ public class MirrorSchemaTests
             $"acl add --user {LiveCluster.MirrorUser} --deny --operation read --topic shop.Order --yes"
         );
 
-        await pair.AtTarget.UntilAsync("mirror check kafka -o json", static check =>
+        await pair.AtTarget.UntilAsync("mirror start kafka --dry-run -o json", static check =>
             MirrorPair.CodesOf(check.Item).Contains("subjectsHidden")
         );
     }
@@ -195,7 +195,7 @@ public class MirrorSchemaTests
         await RegisterAsync(pair.Source, "refunds-value", "Refund");
         Assert.Equal(id, await RegisterAsync(pair.Target, "own-value", "Own"));
 
-        (await pair.AtTarget.RunAsync("mirror check kafka")).Fails(ExitCode.Conflict);
+        (await pair.AtTarget.RunAsync("mirror start kafka --dry-run")).Fails(ExitCode.Conflict);
         await pair.AtTarget.DoAsync("mirror start kafka --force");
 
         Assert.Equal(["orders-value"], await pair.AwaitProblemAsync("schemaConflict"));

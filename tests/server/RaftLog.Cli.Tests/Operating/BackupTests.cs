@@ -33,20 +33,22 @@ public class BackupTests(LiveCluster shared)
     public Task Three_brokers_are_restored_with_topics_users_acls_and_offsets() => RestoreAsync(brokers: 3);
 
     [Fact]
-    public async Task Explain_and_verify_name_an_outage_and_a_corrupt_object()
+    public async Task Backup_replaces_a_corrupt_object_and_explain_names_an_outage()
     {
         var store = new TestObjectStore();
         await using var live = await LiveCluster.StartAsync(1, store: store);
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await BackUpAsync(scene);
-        Assert.True((await scene.DoAsync("cluster verify -o json")).Item.GetProperty("verifiedBytes").GetInt64() > 0);
 
         var (key, content) = store.Store.Objects.First(static each =>
             each.Key.EndsWith(".log", StringComparison.Ordinal)
         );
         content[70] ^= 1;
-        await scene.DoAsync("cluster verify --quick");
-        (await scene.RunAsync("cluster verify")).Fails(ExitCode.Failed, key, "CRC mismatch");
+        await scene.DoAsync("cluster backup --quick");
+        Assert.Same(content, store.Store.Objects[key]);
+        await BackUpAsync(scene);
+        await using (var drill = await LiveCluster.StartAsync(1, store: store))
+            await drill.PlainAdministrator().DoAsync("cluster restore --dry-run");
 
         store.IsDown = true;
         await scene.DoAsync("produce orders", "accepted\n");
@@ -153,6 +155,5 @@ public class BackupTests(LiveCluster shared)
         );
         await shell.DoAsync("cluster restore --take-over --yes");
         await BackUpAsync(new CliScenario(target));
-        await shell.DoAsync("cluster verify");
     }
 }

@@ -125,7 +125,7 @@ public class ClusterRestoreTests
         foreach (var key in store.Store.Objects.Keys.Where(key => key.StartsWith(source, StringComparison.Ordinal)))
             store.Store.Objects.TryRemove(key, out _);
         Assert.Equal(FirstPartition, (await shell.DoAsync(lost.Own("consume orders -p 0 --until end"))).Out);
-        await shell.DoAsync("cluster verify");
+        await shell.DoAsync("cluster backup");
 
         async Task<IEnumerable<System.Text.Json.JsonElement>> NeededByAsync() =>
             (await shell.DoAsync("cluster backups -o json"))
@@ -174,7 +174,7 @@ public class ClusterRestoreTests
 
         Assert.NotEqual(before, await IdAsync());
         (await scene.RunAsync("topic restore payments")).Fails(ExitCode.NotFound, $"--from {before}");
-        await scene.DoAsync("cluster verify");
+        await scene.DoAsync("cluster backup");
 
         async Task<string?> IdAsync() =>
             (await scene.DoAsync("cluster backup -o json")).Items.Single().GetProperty("id").GetString();

@@ -16,7 +16,7 @@ public class TopicRestoreTests
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
         var scene = await BackedUpAsync(live);
-        var id = (await scene.DoAsync("cluster verify -o json")).Item.GetProperty("id").GetString();
+        var id = (await scene.DoAsync("cluster backup -o json")).Items.Single().GetProperty("id").GetString();
         var topicId = (await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Id.ToKafkaString();
         await scene.DoAsync("topic delete orders --yes");
         await scene.DoAsync("topic create orders");
