@@ -58,16 +58,16 @@ internal abstract class ClusterConfigChange(string name, string description, par
         );
         var what =
             $"{DisplayFormat.Count(changes.Count, "config")} of {(broker is null ? "all brokers" : $"broker {broker}")}";
-        var confirmation = RetentionChange.ConfirmationOfDefaults(changes.Keys);
+        var mayDelete = RetentionChange.DefaultsMayDelete(changes.Keys);
         var all = new PlannedChange(
-            confirmation != Confirmation.Never
+            mayDelete
                 ? $"change {what}, which may permanently delete records of every topic that uses the default"
                 : $"change {what}",
             $"Changed {what}.",
             new Row { { "broker", broker }, { "configs", Cell.Table(rows) } },
             () => AlterAsync(run, broker, changes)
         );
-        await run.ConfirmIfNeededAndApplyAsync(Kind, all, confirmation);
+        await run.ConfirmIfNeededAndApplyAsync(Kind, all, mayDelete);
     }
 
     /// <summary>Returns the new values by name. Null removes the dynamic value.</summary>

@@ -110,15 +110,8 @@ internal sealed class Invocation : IAsyncDisposable
         ConfirmAndApplyAtAsync(_connection?.Settings.BootstrapServers, kind, changes);
 
     /// <summary>Applies a change that may or may not be irreversible.</summary>
-    internal Task ConfirmIfNeededAndApplyAsync(string kind, PlannedChange change, Confirmation confirmation)
-    {
-        if (confirmation == Confirmation.Never)
-            return ApplyAsync(kind, change);
-        if (confirmation == Confirmation.Always || CliEnvironment.IsStdinTerminal || IsDryRun || Get(Root.Globals.Yes))
-            return ConfirmAndApplyAsync(kind, change);
-        Terminal.WriteLines($"Warning: this will {change.Plan}.");
-        return ApplyAsync(kind, change);
-    }
+    internal Task ConfirmIfNeededAndApplyAsync(string kind, PlannedChange change, bool needsConfirmation) =>
+        needsConfirmation ? ConfirmAndApplyAsync(kind, change) : ApplyAsync(kind, change);
 
     /// <summary>Like <see cref="ConfirmAndApplyAsync"/>, but the prompt shows the given address.</summary>
     internal async Task ConfirmAndApplyAtAsync(

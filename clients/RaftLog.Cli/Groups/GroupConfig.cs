@@ -76,7 +76,7 @@ internal sealed class GroupConfigChange : Verb
             new PlannedChange($"change {summary}{discard}", $"Changed {summary}.", row, () =>
                 admin.AlterGroupConfigAsync(group, changes, run.Token)
             ),
-            discard is null ? Confirmation.Never : Confirmation.AtTerminal
+            needsConfirmation: discard is not null
         );
     }
 }

@@ -75,14 +75,14 @@ internal sealed class PlannedTopic
         _changes[config] = value;
     }
 
-    /// <summary>Returns the confirmation that the planned configs need, because they can delete records.</summary>
-    internal Task<Confirmation> FindConfirmationAsync(Invocation run) =>
+    /// <summary>Returns true if the planned configs need confirmation, because they can delete records.</summary>
+    internal Task<bool> NeedsConfirmationAsync(Invocation run) =>
         Exists
-            ? new RetentionChange(name => _current.GetValueOrDefault(name).Value, Changes).FindConfirmationAsync(
+            ? new RetentionChange(name => _current.GetValueOrDefault(name).Value, Changes).NeedsConfirmationAsync(
                 run,
                 Name
             )
-            : Task.FromResult(Confirmation.Never);
+            : Task.FromResult(false);
 
     internal Task ApplyAsync()
     {

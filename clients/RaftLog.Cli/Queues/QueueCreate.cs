@@ -112,11 +112,8 @@ internal sealed class QueueCreate : Verb
         };
         var summary =
             $"queue {group} on topic {topic.Name}, {(deadLetters is null ? "without dead letters" : $"with dead letters in {deadLetters.Name}")}";
-        var confirmation = await topic.FindConfirmationAsync(run);
-        var plan =
-            confirmation != Confirmation.Never
-                ? $"set up {summary}, which may delete records permanently"
-                : $"set up {summary}";
+        var mayDelete = await topic.NeedsConfirmationAsync(run);
+        var plan = mayDelete ? $"set up {summary}, which may delete records permanently" : $"set up {summary}";
         var change = new PlannedChange(plan, $"Set up {summary}.", row, async () =>
         {
             await topic.ApplyAsync();
@@ -126,7 +123,7 @@ internal sealed class QueueCreate : Verb
             if (!hasPosition && !hasMembers)
                 await SetStartAsync(run, admin, topic.Name);
         });
-        await run.ConfirmIfNeededAndApplyAsync("QueueCreate", change, confirmation);
+        await run.ConfirmIfNeededAndApplyAsync("QueueCreate", change, mayDelete);
 
         string? GroupConfig(string config) =>
             configs.GetValueOrDefault(config) ?? current.GetValueOrDefault(config).Value;

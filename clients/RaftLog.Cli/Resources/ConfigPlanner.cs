@@ -127,8 +127,7 @@ internal sealed class ConfigPlanner(ResourcePlan plan, AdminClient admin, bool s
     private static string SubjectOf(Dictionary<string, string?> changes, string owner, Func<string, string?> current)
     {
         var mayDelete =
-            RetentionChange.ConfirmationOfDefaults(changes.Keys) != Confirmation.Never
-            || new RetentionChange(current, changes).MayDelete;
+            RetentionChange.DefaultsMayDelete(changes.Keys) || new RetentionChange(current, changes).MayDelete;
         return $"{DisplayFormat.Count(changes.Count, "config")} of {owner}{(mayDelete ? ", which may delete records permanently" : "")}";
     }
 

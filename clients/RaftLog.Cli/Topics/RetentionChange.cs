@@ -52,22 +52,22 @@ internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDi
     internal static string? DefaultOf(string name) =>
         Kafka.Registry.Find(name)?.Synonyms is [var first, ..] ? first.BrokerName : null;
 
-    /// <summary>Returns the confirmation for a change of broker defaults, which can affect every topic.</summary>
-    internal static Confirmation ConfirmationOfDefaults(IEnumerable<string> brokerConfigs) =>
-        ConfirmationOf(Configs.IntersectBy(brokerConfigs, DefaultOf));
+    /// <summary>True if a change of these broker defaults can delete records, in any topic.</summary>
+    internal static bool DefaultsMayDelete(IEnumerable<string> brokerConfigs) =>
+        Configs.IntersectBy(brokerConfigs, DefaultOf).Any();
 
     /// <summary>
-    /// Returns the confirmation for a topic. Unlike in <see cref="MayDelete"/>, a retention that stops waiting counts
+    /// True if the change needs confirmation. Unlike in <see cref="MayDelete"/>, a retention that stops waiting counts
     /// only if the topic has records that it would delete.
     /// </summary>
-    internal async Task<Confirmation> FindConfirmationAsync(Invocation run, string topic)
+    internal async Task<bool> NeedsConfirmationAsync(Invocation run, string topic)
     {
         // A confirmed change must not wait for an offline partition.
         var isHarmless =
             DeletingConfigs.SequenceEqual<string>([Kafka.ShareRetentionPolicy])
             && (run.IsDryRun || !run.Get(run.Root.Globals.Yes))
             && !await MayHaveExpiredRecordsAsync(await run.ConnectAdminAsync(), topic, run.Token);
-        return isHarmless ? Confirmation.Never : ConfirmationOf(DeletingConfigs);
+        return MayDelete && !isHarmless;
     }
 
     /// <summary>True if the new values keep less than the old, and the topic may have records beyond them.</summary>
@@ -111,18 +111,6 @@ internal sealed class RetentionChange(Func<string, string?> current, IReadOnlyDi
             return true;
         }
     }
-
-    private static Confirmation ConfirmationOf(IEnumerable<string> configs) =>
-        configs
-            .Select(static name =>
-                name == Kafka.MinCompactionLagMs
-                || name == Kafka.DeleteRetentionMs
-                || name == Kafka.ShareRetentionPolicy
-                    ? Confirmation.AtTerminal
-                    : Confirmation.Always
-            )
-            .Append(Confirmation.Never)
-            .Max();
 
     /// <summary>Returns null if a broker config supplies the default, which is then unknown.</summary>
     private static string? FixedDefaultOf(string name) =>

@@ -25,15 +25,12 @@ internal abstract class TopicConfigChange : Verb
         var row = new Row { { "name", topic }, { "configs", Cell.Table(rows) } };
         var retention = new RetentionChange(name => configs.GetValueOrDefault(name).Value, changes);
         retention.WarnOfIneffectiveLimits(run);
-        var confirmation = await retention.FindConfirmationAsync(run, topic);
-        var plan =
-            confirmation != Confirmation.Never
-                ? $"change {what}, which may delete records permanently"
-                : $"change {what}";
+        var mayDelete = await retention.NeedsConfirmationAsync(run, topic);
+        var plan = mayDelete ? $"change {what}, which may delete records permanently" : $"change {what}";
         var all = new PlannedChange(plan, $"Changed {what}.", row, () =>
             admin.AlterTopicConfigAsync(topic, changes, run.Token)
         );
-        await run.ConfirmIfNeededAndApplyAsync("TopicConfigChange", all, confirmation);
+        await run.ConfirmIfNeededAndApplyAsync("TopicConfigChange", all, mayDelete);
     }
 
     /// <summary>Returns the new values by name. Null restores the cluster default.</summary>

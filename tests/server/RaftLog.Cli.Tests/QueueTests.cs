@@ -257,10 +257,7 @@ public class QueueTests(LiveCluster live)
     [InlineData("topic config unset orders share.retention.policy", "retention.bytes=1")]
     [InlineData("queue create mailers orders --retention-policy delete", "retention.ms=1h")]
     [InlineData("queue create mailers orders --retention-policy delete --scheduling", "retention.ms=7d")]
-    public async Task A_retention_that_stops_waiting_for_a_backlog_asks_a_user_and_warns_a_script(
-        string change,
-        string limit
-    )
+    public async Task A_retention_that_stops_waiting_for_a_backlog_needs_confirmation(string change, string limit)
     {
         var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await PrepareAsync(scene);
@@ -268,10 +265,11 @@ public class QueueTests(LiveCluster live)
 
         scene.Shell.IsTerminal = true;
         (await scene.RunAsync(change, "n\n")).Fails(ExitCode.Failed, "may delete records", "--yes");
+        scene.Shell.IsTerminal = false;
+        (await scene.RunAsync(change)).Fails(ExitCode.UsageError, "may delete records", "--yes");
 
         Assert.Equal("wait", await PolicyAsync());
-        scene.Shell.IsTerminal = false;
-        Assert.Contains("may delete records", (await scene.DoAsync(change)).Error, StringComparison.Ordinal);
+        await scene.DoAsync($"{change} --yes");
         Assert.Equal("delete", await PolicyAsync());
 
         async Task<string?> PolicyAsync() =>

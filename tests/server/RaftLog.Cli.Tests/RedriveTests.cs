@@ -482,6 +482,10 @@ public class RedriveTests(LiveCluster live)
                 await _scene.DoAsync("group config unset mailers errors.deadletterqueue.topic.name --dry-run")
             ).Out.Contains("discard 1 failed job", StringComparison.Ordinal)
         );
+        (await _scene.RunAsync("group config unset mailers errors.deadletterqueue.topic.name")).Fails(
+            ExitCode.UsageError,
+            "--yes"
+        );
     }
 
     [Fact]

@@ -132,7 +132,7 @@ public class TopicTests(LiveCluster live)
     [Theory]
     [InlineData("min.compaction.lag.ms")]
     [InlineData("delete.retention.ms")]
-    public async Task Only_shortening_a_delay_of_compaction_asks_and_only_at_a_terminal(string config)
+    public async Task Only_shortening_a_delay_of_compaction_needs_confirmation(string config)
     {
         var scene = new CliScenario(live);
         await scene.DoAsync("topic create orders -c cleanup.policy=compact");
@@ -145,7 +145,8 @@ public class TopicTests(LiveCluster live)
             "may delete records"
         );
         scene.Shell.IsTerminal = false;
-        await scene.DoAsync($"topic config set orders {config}=1d");
+        (await scene.RunAsync($"topic config set orders {config}=1d")).Fails(ExitCode.UsageError, "--yes");
+        await scene.DoAsync($"topic config set orders {config}=1d --yes");
     }
 
     [Theory]
