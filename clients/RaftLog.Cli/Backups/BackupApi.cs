@@ -14,9 +14,6 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Release 0.2.0 lists no dependencies, and rejects most fields of a request.</summary>
-    private bool IsEarlierRelease => Backups.Any(static each => each.NeededBy is null);
-
     internal static Option<string[]> AcceptOption() =>
         Values.Repeatable(
             "--accept",
@@ -27,16 +24,6 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
 
     internal static Option<bool> QuickOption() =>
         new("--quick") { Description = "Only check that every object exists and has the right size." };
-
-    internal static async Task<BackupApi> OpenForRestoreAsync(Invocation run) =>
-        await OpenAsync(run) is var api && api.IsEarlierRelease
-            ? throw new CliException(
-                ExitCode.Failed,
-                "Nothing was restored.",
-                $"{api.Url} runs an earlier release, which cannot check a restore.",
-                "Use the CLI of that release, or upgrade the brokers."
-            )
-            : api;
 
     internal static async Task<BackupApi> OpenAsync(Invocation run)
     {
@@ -112,14 +99,6 @@ internal sealed record BackupApi(Invocation Run, Uri Url, IReadOnlyList<BackupSu
     /// <summary>Backs up and checks some or all topics, however long that takes.</summary>
     internal async Task<BackupReceipt> BackUpAsync(BackupRequest request)
     {
-        if (IsEarlierRelease)
-        {
-            Run.Terminal.WriteLines(
-                $"Warning: {Url} runs an earlier release, which uploads without checking the object store."
-            );
-            request = new BackupRequest(request.DryRun);
-        }
-
         while (true)
         {
             var receipt = await PostAsync(

@@ -44,7 +44,7 @@ internal sealed class RestoreBackup : RestoreVerb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var api = await BackupApi.OpenForRestoreAsync(run);
+        var api = await BackupApi.OpenAsync(run);
         var isRestored = api.Backups.Any(static backup => backup.IsSource);
         var id = api.Choose(run.Get(_from), backup => isRestored ? backup.IsSource : !backup.IsOwn);
         var (row, takesOver) = (new Row { { "id", id } }, run.Get(_takeOver));

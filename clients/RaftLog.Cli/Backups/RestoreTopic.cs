@@ -51,7 +51,7 @@ internal sealed class RestoreTopic : RestoreVerb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var api = await BackupApi.OpenForRestoreAsync(run);
+        var api = await BackupApi.OpenAsync(run);
         var (id, topic) = (ChooseBackup(api), run.Get(_topic));
         var (name, replaces, accepted) = (run.Get(_as) ?? topic, run.Get(_replace), AcceptedOf(run));
         var configs = run.Get(_configs).Reverse().DistinctBy(static each => each.Key).ToDictionary();

@@ -258,14 +258,14 @@ internal sealed record ClusterStateSnapshot(
                 "raftlog cluster health"
             );
 
-    /// <exception cref="CliException">The cluster is Apache Kafka, or an earlier RaftLog release.</exception>
+    /// <exception cref="CliException">The cluster is Apache Kafka.</exception>
     internal StatusReport RequireStatus() =>
         Status
         ?? throw new CliException(
             ExitCode.Conflict,
             "This cluster does not support the command.",
-            "The responding broker is Apache Kafka, or an earlier RaftLog release.",
-            "Upgrade all brokers if they run RaftLog. Until then, check the cluster with: raftlog cluster health"
+            "The responding broker is not a RaftLog broker.",
+            "Check the cluster with: raftlog cluster health"
         );
 
     /// <summary>

@@ -108,10 +108,7 @@ internal sealed class PartitionElectLeader : Verb
         if (!results.Exists(static each => each.Problem is null))
             return results;
 
-        // A broker of an earlier release elects all partitions in the first request.
-        rewinds.MayLackGroups |=
-            second.Exists(static each => each.Partition.Topic == TopicNames.ConsumerOffsets)
-            || first.Exists(static each => !TopicNames.IsInternal(each.Partition.Topic));
+        rewinds.MayLackGroups |= second.Exists(static each => each.Partition.Topic == TopicNames.ConsumerOffsets);
         var moved = await rewinds.ReportAsync(row, "election");
 
         // The command will fail, and so print no result.

@@ -96,7 +96,7 @@ internal sealed class AdminEndpoint : IDisposable
                 && IsAuthenticationChallenge(response, body)
             )
             {
-                // A token is sent only after a challenge, because earlier releases reject every request with a token.
+                // A token is requested and sent only if the endpoint asks for credentials.
                 if (_tokenProvider is not null)
                     _credentials = BearerOf(await _tokenProvider(ct));
                 WithholdsPassword = false;

@@ -96,11 +96,7 @@ internal sealed class StandbyTopics(Invocation run, ResourcePlan plan)
     private async Task<IReadOnlyList<string>> FindCopiesAsync()
     {
         var status = await LiveStatus.ReadAsync(await run.ConnectAdminAsync(), new StatusQuery(), run.Token);
-        if (status is { MirroredTopics: null })
-            run.Terminal.WriteLines(
-                "Warning: the mirrors cannot be listed without the admin API. On a standby, the plan may delete copies, or create topics that a mirror has to copy."
-            );
-        else if (status is { MirroredTopics: [_, ..] })
+        if (status is { MirroredTopics: [_, ..] })
             run.Terminal.WriteLines(
                 "Warning: this cluster has a mirror, which cannot be read without the admin API. The plan may create topics that the mirror has to copy. Check --admin-url, and that the user has a password or token and Alter on the cluster."
             );

@@ -4,9 +4,7 @@ using RaftLog.Admin.Status;
 
 namespace RaftLog.Cli.Status;
 
-/// <summary>
-/// Asks a broker for the figures that Kafka's APIs lack. Kafka and earlier releases leave them unknown.
-/// </summary>
+/// <summary>Asks a broker for the figures that Kafka's APIs lack. Apache Kafka leaves them unknown.</summary>
 internal static class LagReports
 {
     internal static async Task<Dictionary<UnreadPosition, UnreadRecord>> FindUnreadAsync(
@@ -36,9 +34,7 @@ internal static class LagReports
 
     private static Task<LagReport?> ReadAsync(Invocation run, AdminClient admin, LagQuery query) =>
         BestEffortQuery.RunAsync(run, "the age of unread records and the dead letters", async ct =>
-            // An earlier release ignores the lag query. The empty topic name keeps its report small.
-            (
-                await LiveStatus.ReadAsync(admin, new(Topic: "", Lag: query), ct)
-            )?.Lag
-            ?? new([], new Dictionary<string, DeadLetters>()));
+            (await LiveStatus.ReadAsync(admin, new(Lag: query), ct))?.Lag
+            ?? new([], new Dictionary<string, DeadLetters>())
+        );
 }

@@ -90,7 +90,7 @@ internal sealed record DiskEvidence(
 
     public long? FreeInodes { get; init; }
 
-    /// <summary>The largest uses, largest first; empty if unknown, as in the report of an earlier release.</summary>
+    /// <summary>The largest uses, largest first; empty if unknown.</summary>
     public IReadOnlyList<DiskShare> Holders
     {
         get => field ?? [];

@@ -17,8 +17,7 @@ internal sealed record DiskList(IReadOnlyList<DiskUse> Items, IReadOnlyList<Gap>
 /// <param name="TotalInodes">The file system's inodes; null if it has no fixed number.</param>
 /// <param name="FreeInodes">The free inodes; null if the file system has no fixed number.</param>
 /// <param name="Holders">
-/// The ten largest uses of the file system: of its inodes if those are scarcer than its bytes. Null for a broker of an
-/// earlier release.
+/// The ten largest uses of the file system: of its inodes if those are scarcer than its bytes.
 /// </param>
 internal sealed record DiskUse(
     int Broker,

@@ -57,7 +57,7 @@ internal sealed record StatusReport(
     IReadOnlyDictionary<string, List<PartitionStatusReport>> Topics
 )
 {
-    /// <summary>The response to <see cref="StatusQuery.Lag"/>; null from an earlier release.</summary>
+    /// <summary>The response to <see cref="StatusQuery.Lag"/>, if the query has one.</summary>
     public LagReport? Lag { get; init; }
 
     /// <summary>The reasons against a restart, for each broker that ran the requested check.</summary>
@@ -69,10 +69,10 @@ internal sealed record StatusReport(
     /// <summary>Each topic's <c>min.insync.replicas</c> if it exceeds 1, if the restart check was run.</summary>
     public IReadOnlyDictionary<string, int>? InSyncMins { get; init; }
 
-    /// <summary>The compacted topics among <see cref="Topics"/>; null from release 0.3.0.</summary>
+    /// <summary>The compacted topics among <see cref="Topics"/>.</summary>
     public IReadOnlyList<string>? CompactedTopics { get; init; }
 
-    /// <summary>The copies of a mirror among <see cref="Topics"/>; null from release 0.4.0.</summary>
+    /// <summary>The copies of a mirror among <see cref="Topics"/>.</summary>
     public IReadOnlyList<string>? MirroredTopics { get; init; }
 
     /// <summary>The unhealthy partitions that <see cref="Topics"/> omits, if the brokers are reported.</summary>

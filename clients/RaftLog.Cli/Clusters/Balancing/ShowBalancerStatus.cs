@@ -20,7 +20,7 @@ internal sealed class ShowBalancerStatus()
             new Row
             {
                 { "state", status.Balancer?.State ?? "unknown" },
-                { "detail", status.Balancer?.Detail ?? "The controller did not respond, or runs an earlier release." },
+                { "detail", status.Balancer?.Detail ?? "The controller did not respond." },
                 { "reassignments", snapshot.Reassignments?.Count },
                 { "reassignmentsMax", status.BalancerSettings?.ReassignmentsMax },
                 { "brokerDownTimeoutMs", (long?)status.BalancerSettings?.DownTimeout.TotalMilliseconds },

@@ -57,7 +57,7 @@ internal sealed record RestartSafety(
             broker,
             snapshot.IsDown(snapshot.BrokerOf(broker))
                 ? ["the broker is down"]
-                : blockers ?? ["the broker did not respond, or runs an earlier release; query its /restartz"],
+                : blockers ?? ["the broker did not respond; query its /restartz"],
             [.. unprotected.Select(static p => p.Name)],
             [.. underMinInSync.Select(static p => p.Name)]
         );

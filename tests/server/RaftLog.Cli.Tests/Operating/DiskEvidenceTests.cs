@@ -23,7 +23,7 @@ public class DiskEvidenceTests
     }
 
     [Fact]
-    public void The_report_of_an_earlier_release_has_no_holders() =>
+    public void A_report_without_holders_has_an_empty_list() =>
         Assert.Empty(Parse("""{"path":"data","totalBytes":100,"freeBytes":1}""").Holders);
 
     private static DiskEvidence Parse(string json) =>
