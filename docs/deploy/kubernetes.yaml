@@ -7,7 +7,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: raftlog-config-310282f575
+  name: raftlog-config-2dbf826069
   labels: { app.kubernetes.io/name: raftlog, app.kubernetes.io/instance: raftlog, app.kubernetes.io/component: broker }
 immutable: true
 data:
@@ -16,7 +16,7 @@ data:
       dataDir: /var/lib/raftlog/data
     cluster:
       secretFile: /run/secrets/raftlog/cluster.secret
-      # Keeps a downgrade possible after an upgrade. RaftLog 0.2.0 rejects this key.
+      # Keeps a downgrade possible after an upgrade.
       holdFormatLevel: true
       listener: { address: "::", advertised: "raftlog-{node.id}.raftlog-brokers:9093" }
       seeds:
@@ -193,7 +193,6 @@ spec:
             timeoutSeconds: 5
           # A rolling update or node drain waits until this broker holds the restart lease. The wait also ends if the broker serves no
           # client: it refuses connections (curl's exit code 7), or is still starting, as when it cannot join the cluster.
-          # Releases up to 0.4.0 have no lease and respond with 405, so only their restart check is used.
           # To end the wait: kubectl exec POD -- sh -c ': >/tmp/stop'
           lifecycle:
             preStop:
@@ -205,7 +204,6 @@ spec:
                     timeout 43200 sh -c 'may_stop() {
                       case $(curl -ks -m 30 -o /dev/null -w "%{http_code}" -X PUT http://localhost:9644/restartz; echo " $?") in
                         "200 0" | *" 7") return 0 ;;
-                        "405 0") curl -ksf -m 5 http://localhost:9644/restartz && return 0 ;;
                       esac
                       [ "$(curl -ks -m 5 http://localhost:9644/startupz)" = starting ] || [ -e /tmp/stop ]
                     }
@@ -217,7 +215,7 @@ spec:
             - { name: tmp, mountPath: /tmp }
       volumes:
         - name: configuration
-          configMap: { name: raftlog-config-310282f575 }
+          configMap: { name: raftlog-config-2dbf826069 }
         - name: secret
           secret: { secretName: raftlog }
         - name: tmp

@@ -5,8 +5,8 @@
 set -u
 . "$(dirname "$0")/kubernetes-control-plane.sh"
 
-# RaftLog 0.2.0, and the last commit with chart 0.1.0.
-earlier=(58df88f9 71fa82e2)
+# The commits of RaftLog 0.5.0 and of chart 0.1.0. Both can have pods that are selected by the label app.
+previous=561e03f40 oldest=58df88f9
 
 # Helm 4 applies objects on the server, where "kubectl scale" becomes the owner of replicas.
 force=()
@@ -125,7 +125,6 @@ seeds=5,replicas=5 formed with 3
 storage.size=2Ti Restore size 1536Gi
 storage.className=fast storage cannot change
 fullnameOverride=other Set fullnameOverride=raftlog
-selectors=legacy cannot change to
 clusterSecret=other differ in cluster.secret
 tls.secret=other differ in ca.crt
 config.tiering.url=s3://other must use the same store
@@ -209,50 +208,54 @@ check_rollouts() {
   check "rollout: switching TLS off in one step is rejected" rejects "required=false" tls.secret=
 }
 
-# check_earlier_chart COMMIT HELM_OPTION...
-check_earlier_chart() {
-  local name="chart of $1" heading="Helm chart 0.1.0" before
-  check "$name: the namespace is prepared" prepare "chart-$1"
-  check "$name: it is installed" rolls install "$work/$1/docs/deploy/helm/raftlog" "${secure[@]}" "${@:2}"
+chart_of() { echo "$work/$1/docs/deploy/helm/raftlog"; }
+
+check_previous_chart() {
+  local before
+  check "previous chart: the namespace is prepared" prepare previous
+  check "previous chart: it is installed" rolls install "$(chart_of $previous)" "${secure[@]}"
   before=$(uids "$lasting")
-  check "$name: an undrained scale-down is rejected" rejects "node drain 3" replicas=3
-  check "$name: other seeds are rejected" rejects "formed with 3" seeds=5,replicas=5
-  check "$name: another name is rejected" rejects "Set fullnameOverride=raftlog" fullnameOverride=other
-  check "$name: selectors that miss the running pods are rejected" rejects "would leave the Services" selectors=mixed
-  check "$name: an upgrade starts" upgrade
-  check "$name: a second upgrade during the rollout keeps the brokers selected" rolls upgrade --set config.logging.level=debug
-  check "$name: it is rolled back" rolls helm rollback raftlog 1
-  check "$name: the rollback removes the hold's key" holding_brokers 0
-  check "$name: step 1 adds the labels" follow_upgrade_notes "$heading" 1 2
-  check "$name: it holds the format level" holding_brokers 4
-  check "$name: only the Services select another application" ignores_foreign_pod 'policies, placement'
-  check "$name: step 2 restarts nothing" restarts_nothing follow_upgrade_notes "$heading" 3 3
-  check "$name: no selector matches another application" ignores_foreign_pod 'services, policies, placement'
-  check "$name: step 3 needs a new StatefulSet" rejects "cannot change to" selectors=standard
-  check "$name: step 3 replaces the StatefulSet" follow_upgrade_notes "$heading" 4 6
-  check "$name: the brokers have lost the label app" live '[brokers[].metadata.labels.app] == [null, null, null, null]'
-  check "$name: the volumes and Services are the same objects" unchanged "$before" "$lasting"
+  check "previous chart: it is upgraded with its stored values" rolls upgrade
+  check "previous chart: it holds the format level" holding_brokers 3
+  check "previous chart: it is rolled back" rolls helm rollback raftlog 1
+  check "previous chart: the volumes and Services are the same objects" unchanged "$before" "$lasting"
 }
 
-# Argo CD applies the output of helm template, which cannot detect the step.
-apply_template() { helm template raftlog "$1" --namespace templates --set image.repository=raftlog "${@:2}" | kubectl apply -f -; }
-check_without_lookup() {
-  check "helm template: the namespace is prepared" prepare templates
-  check "helm template: the earlier chart is applied" rolls apply_template "$work/$1/docs/deploy/helm/raftlog"
-  check "helm template: selectors=legacy upgrades it" rolls apply_template "$chart" --set selectors=legacy
-  check "helm template: selectors=mixed restarts nothing" restarts_nothing apply_template "$chart" --set selectors=mixed
-  check "helm template: no selector matches another application" ignores_foreign_pod 'services, policies, placement'
+check_old_selectors() {
+  local before
+  check "old selector: the namespace is prepared" prepare selector
+  check "old selector: chart 0.1.0 is installed" rolls install "$(chart_of $oldest)" "${secure[@]}"
+  before=$(uids "$lasting")
+  check "old selector: another name is rejected" rejects "Set fullnameOverride=raftlog" fullnameOverride=other
+  check "old selector: pods without the labels are rejected" rejects "would leave the Services" replicas=3
+  check "old selector: the previous chart adds the labels" rolls helm upgrade raftlog "$(chart_of $previous)" --reuse-values
+  check "old selector: the StatefulSet is rejected" rejects "cannot change to" replicas=3
+  check "old selector: the changelog replaces the StatefulSet" follow_upgrade_notes "Helm releases that select by app" 1 3
+  check "old selector: no selector matches another application" ignores_foreign_pod 'services, policies, placement'
+  check "old selector: the volumes and Services are the same objects" unchanged "$before" "$lasting"
+}
+
+check_stopped_upgrade() {
+  local before
+  check "stopped upgrade: the namespace is prepared" prepare stopped
+  check "stopped upgrade: chart 0.1.0 is installed" rolls install "$(chart_of $oldest)" "${secure[@]}"
+  before=$(uids "$lasting")
+  check "stopped upgrade: the StatefulSet is deleted" kubectl delete statefulset raftlog
+  check "stopped upgrade: its pods are gone" soon live 'brokers == []'
+  check "stopped upgrade: the chart is upgraded" rolls upgrade
+  check "stopped upgrade: it holds the format level" holding_brokers 3
+  check "stopped upgrade: the volumes and Services are the same objects" unchanged "$before" "$lasting"
 }
 
 check_manifest() {
   local config
   check "manifest: the namespace is prepared" prepare manifest
-  check "manifest: the earlier manifest is applied" rolls kubectl apply -f "$work/$1/docs/deploy/kubernetes.yaml"
-  config=$(kubectl get configmap raftlog -o yaml)
+  check "manifest: the earlier manifest is applied" rolls kubectl apply -f "$work/$previous/docs/deploy/kubernetes.yaml"
+  config=$(kubectl get configmap -l app.kubernetes.io/name=raftlog -o name)
   check "manifest: it is upgraded" rolls kubectl apply -f "$docs/deploy/kubernetes.yaml"
   check "manifest: it holds the format level" holding_brokers 3
   check "manifest: the upgrade is undone" rolls kubectl rollout undo statefulset raftlog
-  check "manifest: the earlier configuration is unchanged" diff <(echo "$config") <(kubectl get configmap raftlog -o yaml)
+  check "manifest: the pods mount the earlier configuration" live "all(brokers[]; any(.spec.volumes[]; .configMap.name == \"${config#*/}\"))"
 }
 
 require "the secrets are created" create_secrets
@@ -262,12 +265,12 @@ check_scaling
 check_reinstallation
 check_names
 check_rollouts
-for commit in "${earlier[@]}"; do
+for commit in $previous $oldest; do
   mkdir "$work/$commit"
   git -C "$docs/.." archive "$commit" docs/deploy | tar -x -C "$work/$commit" || skip_suite "the upgrades need the repository's history"
 done
-check_earlier_chart "${earlier[0]}" --set replicas=4
-check_earlier_chart "${earlier[1]}" --set replicas=4,serviceAccountName=default,objectStore.secret=raftlog-store,podLabels.team=data
-check_without_lookup "${earlier[0]}"
-check_manifest "${earlier[0]}"
+check_previous_chart
+check_old_selectors
+check_stopped_upgrade
+check_manifest
 finish

@@ -59,8 +59,8 @@ check "helm template: TLS" render tls --set tls.secret=raftlog-tls
 check "helm template: TLS and SASL" render secure "${secure[@]}"
 check "helm template: four brokers" render four "${secure[@]}" --set replicas=4
 check "helm template: node ports" render nodeport "${secure[@]}" --set external.type=NodePort
-check "helm template: other values" render other -f "$work/retention.yaml" --set antiAffinity=preferred,networkPolicy.enabled=false,config.cluster.listener.port=9093,config.admin.anonymousLoopback=false
-check "helm template: object store" render store --set serviceAccountName=backup,podLabels.identity=use,objectStore.secret=keys
+check "helm template: other values" render other -f "$work/retention.yaml" --set antiAffinity=preferred,networkPolicy.enabled=false,config.admin.anonymousLoopback=false
+check "helm template: object store" render store --set serviceAccount.name=backup,podLabels.identity=use,objectStore.secret=keys
 check "helm template: pod options" render pod -f "$work/pod.yaml"
 check "helm template: an assigned user" render assigned --set runAsUser=assigned
 check "helm template: OIDC and mutual TLS" render listeners "${secure[@]}" -f "$work/listeners.yaml"
@@ -69,7 +69,6 @@ check "helm template: an Azure SAS" render azure --set objectStore.secret=raftlo
 check "helm template: credentials under config" render inline "${inline[@]}" --set config.tiering.secretKey=hidden3
 check "helm template: another credential" render rotated "${inline[@]}" --set config.tiering.secretKey=hidden4
 check "helm template: every config key" render every -f "$work/every-key.yaml"
-check "helm template: legacy selectors" render legacy --set selectors=legacy
 check "helm template: replicas=0" render zero "${secure[@]}" --set replicas=0
 check "helm template: four stopped brokers" render stopped "${secure[@]}" --set replicas=4,stopped=true
 check "helm template: a limit for preStop" render limited --set safeRestartTimeoutSeconds=600
@@ -105,7 +104,8 @@ extraEnv[0].name=RAFTLOG__CLUSTER__SEEDS managed by the chart
 fullnameOverride=a.b cannot name the Services
 drainedBrokers={2} keeps brokers 0 to 2
 runAsUser=0 runAsUser
-serviceAccountName=a,serviceAccount.name=b is an alias
+serviceAccountName=a serviceAccountName
+selectors=legacy selectors
 objectStore.keys.secretKey=key requires objectStore.secret
 config.autoCreateTopic=true config.autoCreateTopic is not a known key
 config.cluster.balancer.enable=true config.cluster.balancer.enable is not a known key
@@ -135,7 +135,6 @@ check "an authenticating listener beside an anonymous admin API is rejected" rej
   --set tls.secret=raftlog-tls,listeners.external.security=saslTls
 check "a number that Helm would round is rejected" rejects "Quote it" -f "$work/rounded.yaml"
 
-check "an image that rejects the hold's key is rejected" rejects "Set holdFormatLevel=false" --set image.tag=0.1.0
 for variant in manifest default secure reused; do
   check "the format level is held: $variant" query $variant 'config | test("\n  holdFormatLevel: true\n")'
 done
@@ -144,7 +143,7 @@ for variant in empty-{sections,keys,strings}; do
   check "the chart's own keys remain: $variant" same secure "$variant" 'config | sub("logging: {}\n"; "")'
 done
 check "scaling restarts no broker" same secure four 'spec.template, config'
-check "the chart has the manifest's immutable fields" same manifest legacy 'spec | del(.replicas, .template)'
+check "the chart has the manifest's immutable fields" same manifest default 'spec | del(.replicas, .selector, .template)'
 check "the chart has the manifest's resources, security contexts, preStop and NetworkPolicy" same manifest default \
   'pod.securityContext, container.securityContext, container.resources, container.lifecycle, pod.terminationGracePeriodSeconds,
     (kind("NetworkPolicy").spec | del(.podSelector, .ingress[0].from[0].podSelector))'

@@ -1,7 +1,6 @@
 # The manual is docs/operating/kubernetes.md. The chart generates no credentials, so an upgrade cannot replace one.
 
 fullnameOverride: ""      # the name of the StatefulSet and the bootstrap Service; default: the release name; do not change after installation
-selectors: auto           # legacy, mixed or standard: the steps of "Upgrading from chart 0.1.0" in the manual
 skipChecks: []            # the names of checks to disable; see "Checks" in the manual
 
 image:
@@ -9,7 +8,7 @@ image:
   tag: ""                 # default: the chart's appVersion
   pullSecrets: []         # such as [{ name: registry }]
 
-holdFormatLevel: true     # keeps a downgrade possible after an upgrade; false omits the key, as an image of RaftLog 0.2.0 requires
+holdFormatLevel: true     # keeps a downgrade possible after an upgrade
 
 replicas: 3               # the number of brokers; 0 stops the cluster too
 stopped: false            # true stops all pods, and keeps the volumes and Services
@@ -44,7 +43,7 @@ extraVolumeMounts: []
 
 serviceAccount:           # for the object store's role or identity
   create: false
-  name: ""                # alias: serviceAccountName; default with create: the name of the StatefulSet
+  name: ""                # default with create: the name of the StatefulSet
   annotations: {}         # with create, such as eks.amazonaws.com/role-arn
 
 tls:

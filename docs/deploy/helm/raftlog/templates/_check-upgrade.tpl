@@ -17,9 +17,9 @@
 {{- if and .Release.IsUpgrade (not .live.set) }}
   {{- range (lookup "v1" "Service" .Release.Namespace "").items }}
     {{- $installed := trimSuffix "-brokers" .metadata.name }}
-    {{- $isLegacy := and (eq $installed $.Release.Name) (eq (dig "spec" "selector" "app" "" .) $installed) }}
+    {{- $selectsByApp := and (eq $installed $.Release.Name) (eq (dig "spec" "selector" "app" "" .) $installed) }}
     {{- if and (hasSuffix "-brokers" .metadata.name) (eq (toString .spec.clusterIP) "None") (ne $installed (include "raftlog.name" $))
-      (or $isLegacy (include "raftlog.hasStandardLabels" (list $ .))) }}
+      (or $selectsByApp (include "raftlog.hasStandardLabels" (list $ .))) }}
       {{- fail (printf "The cluster %s would be replaced by %s, an empty cluster with new volumes. Set fullnameOverride=%s." $installed (include "raftlog.name" $) $installed) }}
     {{- end }}
   {{- end }}
@@ -48,14 +48,18 @@
 {{- end }}
 {{- end }}
 
+{{/* A StatefulSet's selector is immutable, and a pod without the labels would leave the Services. */}}
 {{- define "raftlog.checkSelectors" -}}
-{{- $stage := include "raftlog.selectors" . }}
-{{- if and (ne $stage "legacy") (eq (include "raftlog.detectedSelectors" .) "legacy") }}
-  {{- fail (printf "selectors is %s, but some brokers lack the app.kubernetes.io labels, and would leave the Services. Upgrade with selectors=auto, and wait for the rollout." $stage) }}
+{{- $labels := include "raftlog.standardLabels" . }}
+{{- $remedy := "Follow \"Helm releases that select by app\" in CHANGELOG.md." }}
+{{- range .live.pods }}
+  {{- if not (include "raftlog.hasStandardLabels" (list $ .)) }}
+    {{- fail (printf "Pod %s lacks the labels %s, and would leave the Services. %s" .metadata.name $labels $remedy) }}
+  {{- end }}
 {{- end }}
 {{- with .live.set }}
-  {{- if ne (toJson .spec.selector.matchLabels) (include "raftlog.setSelector" $) }}
-    {{- fail (printf "The selector of the StatefulSet is %s, and cannot change to %s. Set selectors=auto, or see \"Upgrading from chart 0.1.0\" in docs/operating/kubernetes.md." (toJson .spec.selector.matchLabels) (include "raftlog.setSelector" $)) }}
+  {{- if ne (toJson .spec.selector.matchLabels) $labels }}
+    {{- fail (printf "The selector of the StatefulSet is %s, and cannot change to %s. %s" (toJson .spec.selector.matchLabels) $labels $remedy) }}
   {{- end }}
 {{- end }}
 {{- end }}

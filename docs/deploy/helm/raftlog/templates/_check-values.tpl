@@ -8,9 +8,6 @@
 {{- if not .Values.image.repository }}
   {{- fail "image.repository is required. Push the RaftLog image to your registry, and set its name." }}
 {{- end }}
-{{- if and (include "raftlog.holdsFormatLevel" .) (has .Values.image.tag (without (list "0.1.0" "0.2.0") .Chart.AppVersion)) }}
-  {{- fail (printf "image.tag is %s, a release that rejects cluster.holdFormatLevel. Set holdFormatLevel=false, and set it to true again together with a later image." .Values.image.tag) }}
-{{- end }}
 {{- if and (gt $replicas 0) (lt $replicas $seeds) }}
   {{- fail (printf "replicas is %d, but must be at least seeds (%d). To stop the cluster, set stopped=true." $replicas $seeds) }}
 {{- end }}
@@ -18,9 +15,6 @@
   {{- if lt (int .) (max $replicas $seeds) }}
     {{- fail (printf "drainedBrokers contains %d, but the cluster keeps brokers 0 to %d. Lower replicas, or remove the id, for example with --set-json 'drainedBrokers=[]'." (int .) (sub (max $replicas $seeds) 1)) }}
   {{- end }}
-{{- end }}
-{{- if and .Values.serviceAccountName (ne (toString .Values.serviceAccountName) (include "raftlog.serviceAccount" .)) }}
-  {{- fail "serviceAccountName is an alias of serviceAccount.name, but their values differ. Remove serviceAccountName." }}
 {{- end }}
 {{- if and (.Values.objectStore).keys (not (.Values.objectStore).secret) }}
   {{- fail "objectStore.keys requires objectStore.secret, the Secret that has these keys." }}
@@ -56,8 +50,7 @@
   {{- $path := splitList "." . }}
   {{- $section := $.Values.config }}
   {{- range initial $path }}{{ $section = ternary (get $section .) dict (kindIs "map" (get $section .)) }}{{ end }}
-  {{- /* Chart 0.1.0 accepts the port that the Services use. */}}
-  {{- if and (hasKey $section (last $path)) (not (and (eq . "cluster.listener.port") (has (toString $section.port) (list "9093" "" "<nil>")))) }}
+  {{- if hasKey $section (last $path) }}
     {{- fail (printf "config.%s is managed by the chart. Remove it; values.yaml lists the supported values." .) }}
   {{- end }}
   {{- $variable := printf "RAFTLOG__%s" (replace "." "__" . | upper) }}

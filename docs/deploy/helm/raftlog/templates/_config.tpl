@@ -7,7 +7,7 @@ The configuration must not depend on replicas or on a credential, or changing th
 {{- $overrides := deepCopy .Values.config }}
 {{- include "raftlog.dropEmpty" (list $overrides $config) }}
 {{- $config = mergeOverwrite $config $overrides }}
-{{- if not (include "raftlog.holdsFormatLevel" .) }}{{ $_ := unset $config.cluster "holdFormatLevel" }}{{ end }}
+{{- if eq (toString .Values.holdFormatLevel) "false" }}{{ $_ := unset $config.cluster "holdFormatLevel" }}{{ end }}
 {{- $_ := set . "config" $config }}
 {{- include "raftlog.loadListeners" . }}
 {{- $secrets := dict }}
@@ -44,11 +44,6 @@ The configuration must not depend on replicas or on a credential, or changing th
     {{- $_ := unset $overrides $key }}
   {{- end }}
 {{- end }}
-{{- end }}
-
-{{/* Not empty unless the value is false. The value is nil after "helm upgrade --reuse-values" from chart 0.1.0. */}}
-{{- define "raftlog.holdsFormatLevel" -}}
-{{ if ne (toString .Values.holdFormatLevel) "false" }}true{{ end }}
 {{- end }}
 
 {{- define "raftlog.configMapName" -}}

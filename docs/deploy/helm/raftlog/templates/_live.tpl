@@ -27,7 +27,7 @@ Sets .live to the installation's current state. Without access to the cluster, a
 
 {{- $configMaps := dict }}
 {{- range (lookup "v1" "ConfigMap" $namespace "").items }}
-  {{- if and (regexMatch (printf "^%s(-config-[0-9a-f]{10})?$" $name) .metadata.name) (dig "data" "broker.yaml" "" .)
+  {{- if and (regexMatch (printf "^%s-config-[0-9a-f]{10}$" $name) .metadata.name) (dig "data" "broker.yaml" "" .)
     (eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name) }}
     {{- $_ := set $configMaps .metadata.name . }}
   {{- end }}

@@ -20,7 +20,7 @@
 {{/* The pods' service account; empty for the namespace's default. */}}
 {{- define "raftlog.serviceAccount" -}}
 {{- $account := .Values.serviceAccount | default dict -}}
-{{ $account.name | default .Values.serviceAccountName | default (ternary (include "raftlog.name" .) "" (eq true ($account.create | default false))) }}
+{{ $account.name | default (ternary (include "raftlog.name" .) "" (eq true ($account.create | default false))) }}
 {{- end }}
 
 {{/* The number of pods to run. */}}

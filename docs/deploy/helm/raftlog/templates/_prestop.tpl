@@ -3,7 +3,6 @@
 may_stop() {
   case $(curl -ks -m 30 -o /dev/null -w "%{http_code}" -X PUT {{ . }}://localhost:9644/restartz; echo " $?") in
     "200 0" | *" 7") return 0 ;;
-    "405 0") curl -ksf -m 5 {{ . }}://localhost:9644/restartz && return 0 ;;
   esac
   [ "$(curl -ks -m 5 {{ . }}://localhost:9644/startupz)" = starting ] || [ -e /tmp/stop ]
 }

@@ -1,10 +1,7 @@
 {{- include "raftlog.load" . }}
 {{- $current := include "raftlog.configMapName" . }}
 {{- $configs := dict $current (toYaml .config) }}
-{{- /*
-Earlier ConfigMaps stay in the release. Helm would delete that of chart 0.1.0, which lacks the annotation below, and
-Helm 3 cannot roll back to an object that exists outside the release.
-*/}}
+{{- /* Earlier ConfigMaps stay in the release, because Helm 3 cannot roll back to an object that exists outside it. */}}
 {{- range $name, $live := omit .live.configMaps $current }}{{ $_ := set $configs $name (get $live.data "broker.yaml") }}{{ end }}
 {{- range $name, $config := $configs }}
 ---
@@ -18,9 +15,7 @@ metadata:
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false
     argocd.argoproj.io/compare-options: IgnoreExtraneous
-{{- if ne $name (include "raftlog.name" $) }}
 immutable: true
-{{- end }}
 data:
   {{- if eq $name $current }}
   broker.yaml: |

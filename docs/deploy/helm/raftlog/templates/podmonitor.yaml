@@ -7,7 +7,7 @@ metadata:
   name: {{ $name }}
   labels: {{ merge (dict) (.Values.podMonitor.labels | default dict) (include "raftlog.labels" . | fromJson) | toJson }}
 spec:
-  selector: {{ include "raftlog.podSelector" . }}
+  selector: { matchLabels: {{ include "raftlog.standardLabels" . }} }
   podMetricsEndpoints:
     - port: admin
       scheme: {{ include "raftlog.scheme" . }}

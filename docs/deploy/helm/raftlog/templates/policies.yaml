@@ -7,7 +7,7 @@ metadata:
   labels: {{ include "raftlog.labels" $ }}
 spec:
   maxUnavailable: 1
-  selector: {{ include "raftlog.podSelector" . }}
+  selector: { matchLabels: {{ include "raftlog.standardLabels" . }} }
 {{- if .Values.networkPolicy.enabled }}
 ---
 apiVersion: networking.k8s.io/v1
@@ -16,12 +16,12 @@ metadata:
   name: {{ $name }}
   labels: {{ include "raftlog.labels" $ }}
 spec:
-  podSelector: {{ include "raftlog.podSelector" . }}
+  podSelector: { matchLabels: {{ include "raftlog.standardLabels" . }} }
   policyTypes: [Ingress]
   # An empty "from" admits every source, so an empty list of clients or scrapers omits its rule.
   ingress:
     - from:
-        - podSelector: {{ include "raftlog.podSelector" . }}
+        - podSelector: { matchLabels: {{ include "raftlog.standardLabels" . }} }
     {{- with .Values.networkPolicy.clients }}
     - ports:
         {{- range $.clientPorts }}

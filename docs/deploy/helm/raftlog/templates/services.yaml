@@ -9,7 +9,7 @@ spec:
   clusterIP: None
   # Brokers must resolve each other's names to become ready.
   publishNotReadyAddresses: true
-  selector: {{ include "raftlog.serviceSelector" . }}
+  selector: {{ include "raftlog.standardLabels" . }}
   ports:
     {{- range .clientPorts }}
     - { name: {{ quote .name }}, port: {{ .port }} }
@@ -24,7 +24,7 @@ metadata:
   name: {{ $name }}
   labels: {{ include "raftlog.labels" $ }}
 spec:
-  selector: {{ include "raftlog.serviceSelector" . }}
+  selector: {{ include "raftlog.standardLabels" . }}
   ports:
     {{- range .clientPorts }}
     - { name: {{ quote .name }}, port: {{ .port }} }

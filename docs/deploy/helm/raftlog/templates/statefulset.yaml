@@ -33,10 +33,10 @@ spec:
   serviceName: {{ $name }}-brokers
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {{ include "raftlog.setSelector" . }}
+    matchLabels: {{ $labels }}
   template:
     metadata:
-      labels: {{ merge (include "raftlog.setSelector" . | fromJson) (fromJson $labels) (.Values.podLabels | default dict) | toJson }}
+      labels: {{ merge (fromJson $labels) (.Values.podLabels | default dict) | toJson }}
       annotations: {{ mergeOverwrite $annotations (.Values.podAnnotations | default dict) | toJson }}
     spec:
       terminationGracePeriodSeconds: {{ $gracePeriod }}
