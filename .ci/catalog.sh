@@ -112,7 +112,7 @@ part_packages() {
   local job=release alone=true
   run "archive, Debian package, image and tool" bash $programs/packages.sh "$broker" "$cli"
   tools=dotnet8 run "NuGet packages in new projects" bash $programs/install.sh "$broker"
-  run "programs and configurations of earlier releases" bash $programs/releases.sh "$broker"
+  run "programs and configuration of the previous release" bash $programs/releases.sh "$broker" "$previous_commit"
   run "Windows, under Wine" bash $programs/windows.sh
 }
 
