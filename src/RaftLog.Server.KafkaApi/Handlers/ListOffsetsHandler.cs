@@ -95,8 +95,12 @@ internal sealed class ListOffsetsHandler(
             LeaderEpoch = epoch.Value,
         };
 
-    /// <summary>True when the result depends on the high watermark.</summary>
-    private static bool NeedsConfirmation(long timestamp) => timestamp is Latest or MaxTimestamp or >= 0;
+    /// <summary>
+    /// True if the result depends on the high watermark, or if a new leader may not know the latest trim to be
+    /// committed.
+    /// </summary>
+    private static bool NeedsConfirmation(long timestamp, in PartitionStatus status) =>
+        timestamp is Latest or MaxTimestamp or >= 0 || !status.CanServe;
 
     private async Task RunSearchAfterAsync(
         Task confirmed,
@@ -157,7 +161,7 @@ internal sealed class ListOffsetsHandler(
             error = Leadership.CheckLeader(status);
         if (error != ErrorCode.None)
             return Failed(error);
-        if (NeedsConfirmation(requested.Timestamp) && !(status.CanServe && confirmed.Contains(partition)))
+        if (NeedsConfirmation(requested.Timestamp, status) && !(status.CanServe && confirmed.Contains(partition)))
             return Failed(ErrorCode.OffsetNotAvailable);
         try
         {
@@ -243,11 +247,10 @@ internal sealed class ListOffsetsHandler(
                 foreach (var requested in topic.Partitions)
                 {
                     if (
-                        !NeedsConfirmation(requested.Timestamp)
-                        || !partitions.TryGet(known.GroupOf(requested.PartitionIndex), out var partition)
+                        partitions.TryGet(known.GroupOf(requested.PartitionIndex), out var partition)
+                        && partition.Status is { IsLeader: true } status
+                        && NeedsConfirmation(requested.Timestamp, status)
                     )
-                        continue;
-                    if (partition.Status.IsLeader)
                         _reads.Add((partition, partition.ConfirmReadAsync()));
                 }
             }

@@ -89,4 +89,44 @@ public sealed class LostLeadershipTests
                     .ErrorCode == ErrorCode.NotLeaderOrFollower
             );
         });
+
+    /// <summary>
+    /// After a restart, a trim counts only once the new leader has committed. An earlier offset would be out of range
+    /// in the next fetch, and a consumer that has sought to the beginning could then reset to the end.
+    /// </summary>
+    [Fact]
+    public Task A_new_leader_reports_no_earliest_offset_below_an_acknowledged_trim() =>
+        SimulateAsync(async () =>
+        {
+            var cluster = await ScenarioCluster.FormedAsync(3);
+            await cluster.CreateAsync("t", 1, 2, 3);
+            await cluster.ProduceAsync("t");
+            await cluster.ProduceAsync("t");
+            await cluster.Operator.TrimAsync(new("t", 0), before: 1);
+            cluster.Kill(1, 2, 3);
+            await cluster.StartAllAsync(1, 2, 3);
+            var request = new ListOffsetsRequest
+            {
+                ReplicaId = -1,
+                Topics = [new() { Name = "t", Partitions = [new() { Timestamp = -2 }] }],
+            };
+
+            // Slow disks lengthen the time between the election and the first commit.
+            foreach (var id in (int[])[1, 2, 3])
+                cluster.MachineOf(id).DiskLatencyMsMax = 100;
+            var reported = await Task.WhenAny(cluster.Brokers.Select(FirstReportedAsync)).Unwrap().WithTimeoutAsync();
+
+            Assert.Equal(1, reported);
+
+            async Task<long> FirstReportedAsync(ScenarioBroker broker)
+            {
+                using var client = broker.Connect();
+                while (true)
+                {
+                    var response = await client.RoundTripAsync<ListOffsetsRequest, ListOffsetsResponse>(request, 7);
+                    if (response.Topics[0].Partitions[0] is { ErrorCode: ErrorCode.None } row)
+                        return row.Offset;
+                }
+            }
+        });
 }
