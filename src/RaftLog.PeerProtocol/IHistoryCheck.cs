@@ -16,6 +16,5 @@ public interface IHistoryCheck
     MetadataHistoryId Position { get; }
 
     /// <summary>Returns the reason to reject the peer and the remedy, or null to accept the peer.</summary>
-    /// <param name="position">The peer's position; null if the peer runs a release that sends none.</param>
-    string? Check(NodeId peer, MetadataHistoryId? position);
+    string? Check(NodeId peer, MetadataHistoryId position);
 }

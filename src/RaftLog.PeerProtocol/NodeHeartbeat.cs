@@ -6,6 +6,10 @@ namespace RaftLog.PeerProtocol;
 /// <param name="Digest">
 /// The quiesced groups that the sender leads and the recipient follows (<see cref="QuiescedGroups.DigestTowards"/>).
 /// </param>
-/// <param name="Disk">The sender's disk. A release that does not measure its disk reports the default.</param>
-/// <param name="Space">The sender's free space; null from a release that does not report it.</param>
-public readonly record struct NodeHeartbeat(QuiesceDigest Digest, DiskReport Disk = default, SpaceReport? Space = null);
+/// <param name="Disk">The sender's disk.</param>
+/// <param name="Space">The sender's free space.</param>
+public readonly record struct NodeHeartbeat(
+    QuiesceDigest Digest,
+    DiskReport Disk = default,
+    SpaceReport Space = default
+);

@@ -60,4 +60,7 @@ public sealed record PeerStatus(NodeId Node, PeerAddress Address)
 
     /// <summary><see cref="LastFailure"/> was that the peer belongs to another cluster.</summary>
     public bool IsOtherCluster { get; init; }
+
+    /// <summary><see cref="LastFailure"/> was that the peer's release is too old for a rolling upgrade.</summary>
+    public bool IsTooOld { get; init; }
 }

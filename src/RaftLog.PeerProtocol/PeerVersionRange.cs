@@ -6,11 +6,8 @@ namespace RaftLog.PeerProtocol;
 /// <param name="Min">The oldest, at least 1.</param>
 public readonly record struct PeerVersionRange(ushort Min, ushort Max)
 {
-    /// <summary>The versions that this build supports.</summary>
-    public static readonly PeerVersionRange Supported = new(1, 2);
-
-    /// <summary>The first version in which the dialler pings an idle connection only rarely.</summary>
-    internal const ushort RarePings = 2;
+    /// <summary>The versions that this build supports. The previous release has the oldest of them.</summary>
+    public static readonly PeerVersionRange Supported = new(2, 2);
 
     /// <summary>
     /// Returns the highest version in both this range and <paramref name="other"/>; 0 if there is none.

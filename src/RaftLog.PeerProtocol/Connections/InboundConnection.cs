@@ -108,9 +108,8 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         // On a slow link, the peer's pings wait behind a large frame for longer than its read timeout.
         if (!Interlocked.Exchange(ref _wasPinged, false) && _liveness.WasActive)
             _sender.SendPong(FrameSender.KeepAliveNumber);
-        var skipped = Handshake.Version >= PeerVersionRange.RarePings ? Liveness.SkippedPingsMax : 0;
-        var timeout = _context.ReadTimeout + (skipped * _context.Options.PingInterval);
-        if (_liveness.TickAndCheckTimeout(_context.IdleTicksMax + skipped))
+        var timeout = _context.ReadTimeout + (Liveness.SkippedPingsMax * _context.Options.PingInterval);
+        if (_liveness.TickAndCheckTimeout(_context.IdleTicksMax + Liveness.SkippedPingsMax))
             Close($"read timeout: no data received for {timeout.TotalMilliseconds:F0} ms");
     }
 

@@ -14,11 +14,15 @@ internal sealed record LinkFailure(string Reason, bool IsCertificateRejected = f
     /// <summary>True if the peer belongs to another cluster.</summary>
     internal bool IsOtherCluster { get; init; }
 
+    /// <inheritdoc cref="HandshakeRejectedException.IsPeerTooOld"/>
+    internal bool IsTooOld { get; init; }
+
     internal static LinkFailure Of(Exception failure) =>
         new(failure.Message, failure.GetBaseException() is PeerCertificateException)
         {
             IsConnectionRefused =
                 failure.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused },
             IsOtherCluster = failure is HandshakeRejectedException { Code: HandshakeRejectionCode.Cluster },
+            IsTooOld = failure is HandshakeRejectedException { IsPeerTooOld: true },
         };
 }

@@ -112,12 +112,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     internal void Tick(bool maySkip)
     {
         var isIdle = !Sender.TakeWasUsed() && !AwaitsPong && !_isPingDue;
-        if (
-            maySkip
-            && isIdle
-            && Handshake.Version >= PeerVersionRange.RarePings
-            && _skippedPings++ < Liveness.SkippedPingsMax
-        )
+        if (maySkip && isIdle && _skippedPings++ < Liveness.SkippedPingsMax)
         {
             _liveness.RecordActivity();
             return;

@@ -14,8 +14,6 @@ namespace RaftLog.PeerProtocol.Connections;
 /// <param name="secrets">Returns the shared secrets to prove, the newest first.</param>
 internal sealed class PeerDialler(TransportContext context, PeerLane lane, Func<IReadOnlyList<byte[]>> secrets)
 {
-    private bool _provesNewestSecretFirst;
-
     /// <summary>True for the exceptions that mean an unreachable peer, as opposed to a rejection or a bug.</summary>
     internal static bool IsUnreachable(Exception failure) =>
         failure
@@ -145,15 +143,7 @@ internal sealed class PeerDialler(TransportContext context, PeerLane lane, Func<
     {
         try
         {
-            return await context
-                .NewHandshake(secrets())
-                .DialAsync(stream, peer, lane, _provesNewestSecretFirst, cancellationToken);
-        }
-        catch (HandshakeRejectedException rejected) when (rejected.Code == HandshakeRejectionCode.Secret)
-        {
-            // Release 0.2.0 has the secret from its start, which may be before or after the rotation.
-            _provesNewestSecretFirst = !_provesNewestSecretFirst;
-            throw;
+            return await context.NewHandshake(secrets()).DialAsync(stream, peer, lane, cancellationToken);
         }
         catch (IOException e) when (isSecured)
         {

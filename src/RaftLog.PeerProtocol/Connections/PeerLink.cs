@@ -208,6 +208,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
             IsCertificateRejected = failure is { IsCertificateRejected: true },
             IsConnectionRefused = failure is { IsConnectionRefused: true },
             IsOtherCluster = failure is { IsOtherCluster: true },
+            IsTooOld = failure is { IsTooOld: true },
         };
     }
 

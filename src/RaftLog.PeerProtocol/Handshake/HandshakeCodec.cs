@@ -226,7 +226,7 @@ internal static class HandshakeCodec
             Bytes(cluster);
         }
 
-        /// <summary>Writes the optional fields, which earlier releases ignore.</summary>
+        /// <summary>Writes the optional fields.</summary>
         internal void Trailer(long generation, MetadataHistoryId? history)
         {
             if (generation != 0 || history is not null)
@@ -295,12 +295,10 @@ internal static class HandshakeCodec
             return isThere;
         }
 
-        /// <summary>
-        /// Reads the trailing directory generation. Returns 0 if it is absent, as in earlier releases.
-        /// </summary>
+        /// <summary>Reads the trailing directory generation. Returns 0 if it is absent.</summary>
         internal long GenerationOrNone() => Int64(out var generation) ? Math.Max(0, generation) : 0;
 
-        /// <summary>Reads the trailing history. Returns null if it is absent, as in earlier releases.</summary>
+        /// <summary>Reads the trailing history. Returns null if it is absent.</summary>
         internal MetadataHistoryId? HistoryOrNone() =>
             Bytes(16, out var origin) && Int32(out var term) && Int64(out var length) && Int64(out var latest)
                 ? new MetadataHistoryId(new Guid(origin, bigEndian: true), new Term(term), Math.Max(0, length), latest)

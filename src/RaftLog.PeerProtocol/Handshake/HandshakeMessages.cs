@@ -11,9 +11,8 @@ internal sealed record HandshakeIdentity(NodeId Node, Guid NodeUuid, Guid Incarn
 }
 
 /// <summary>
-/// The dialler's first message. <c>Generation</c> is the generation of the dialler's data directory. It is 0 if the
-/// dialler runs an earlier release, which does not send the field. <c>History</c> is null likewise, and before the
-/// dialler has joined a cluster.
+/// The dialler's first message. <c>Generation</c> is the generation of the dialler's data directory. It is 0 until
+/// the start has advanced it. <c>History</c> is null before the dialler has joined a cluster.
 /// </summary>
 internal sealed record Hello(
     PeerVersionRange Versions,

@@ -62,7 +62,7 @@ internal sealed class HandshakeStream(PipeReader input, IPeerOutput output)
         if (actual == type)
             return message;
         if (actual == HandshakeCodec.RejectionType && HandshakeCodec.TryReadRejection(message, out var rejection))
-            throw new HandshakeRejectedException(rejection!.Code, rejection.Text) { IsFromPeer = true };
+            throw new HandshakeRejectedException(rejection!.Code, rejection.Text) { PeerVersions = rejection.Versions };
         throw new HandshakeRejectedException(
             HandshakeRejectionCode.Malformed,
             "a handshake message arrived out of order"

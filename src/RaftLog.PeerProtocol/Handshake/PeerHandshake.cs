@@ -52,16 +52,12 @@ internal sealed class PeerHandshake(
     /// <summary>The keys to prove. Without a secret there is one null key, whose proof is zeros.</summary>
     private IReadOnlyList<byte[]?> Keys => HasSecret ? secrets : (IReadOnlyList<byte[]?>)[null];
 
-    /// <summary>
-    /// Runs the dialler's side of the handshake. The order of the proofs matters only to release 0.2.0, which reads the
-    /// first.
-    /// </summary>
+    /// <summary>Runs the dialler's side of the handshake.</summary>
     /// <exception cref="HandshakeRejectedException">Either side rejected the handshake.</exception>
     internal async Task<HandshakeResult> DialAsync(
         HandshakeStream stream,
         NodeId expected,
         PeerLane lane,
-        bool provesNewestSecretFirst,
         CancellationToken cancellationToken
     )
     {
@@ -70,7 +66,7 @@ internal sealed class PeerHandshake(
             new Hello(versions, lane, HasSecret, self, expected, NewNonce(), generation, history?.Position)
         );
         await stream.WriteAsync(hello, cancellationToken);
-        var challengeBytes = await stream.ReadAsync(HandshakeCodec.ChallengeType, cancellationToken);
+        var challengeBytes = await ReadChallengeAsync(stream, expected, cancellationToken);
         if (!HandshakeCodec.TryReadChallenge(challengeBytes, out var challenge))
             throw Malformed();
         Validate(challenge!, expected);
@@ -81,8 +77,7 @@ internal sealed class PeerHandshake(
             throw mismatch;
         }
 
-        var keys = provesNewestSecretFirst ? Keys : Keys.Reverse();
-        await stream.WriteAsync(HandshakeCodec.EncodeProofs(keys.Select(ProofOf)), cancellationToken);
+        await stream.WriteAsync(HandshakeCodec.EncodeProofs(Keys.Select(ProofOf)), cancellationToken);
         var secret = FindProved(await stream.ReadAsync(HandshakeCodec.WelcomeType, cancellationToken), key =>
             SecretProof.OfAcceptor(key, hello, challengeBytes, ProofOf(key))
         );
@@ -143,6 +138,37 @@ internal sealed class PeerHandshake(
             cancellationToken
         );
 
+    private async Task<byte[]> ReadChallengeAsync(
+        HandshakeStream stream,
+        NodeId peer,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            return await stream.ReadAsync(HandshakeCodec.ChallengeType, cancellationToken);
+        }
+        catch (HandshakeRejectedException e) when (e.PeerVersions is { } offered && offered.Max < versions.Min)
+        {
+            // The older release cannot know the step that the operator has to take.
+            throw new HandshakeRejectedException(HandshakeRejectionCode.Version, NoCommonVersion(peer, offered))
+            {
+                PeerVersions = offered,
+                IsPeerTooOld = true,
+            };
+        }
+    }
+
+    private string NoCommonVersion(NodeId peer, PeerVersionRange offered)
+    {
+        (NodeId Node, PeerVersionRange Versions) own = (self.Node, versions),
+            other = (peer, offered);
+        var (older, newer) = offered.Max < versions.Min ? (other, own) : (own, other);
+        return Text(
+            $"the release of node {older.Node} is too old for a rolling upgrade (peer protocol versions {older.Versions}, against {newer.Versions}): stop every broker that runs it, and then start them with the release of node {newer.Node}"
+        );
+    }
+
     private HandshakeResult Result(
         HandshakeIdentity peer,
         PeerLane lane,
@@ -166,15 +192,10 @@ internal sealed class PeerHandshake(
     {
         var version = versions.Negotiate(hello.Versions);
         if (version == 0)
-        {
             throw new HandshakeRejectedException(
                 HandshakeRejectionCode.Version,
-                Text(
-                    $"node {self.Node} supports peer protocol versions {versions}, but node {hello.Self.Node} supports versions {hello.Versions}: upgrade the older broker, one release at a time"
-                )
+                NoCommonVersion(hello.Self.Node, hello.Versions)
             );
-        }
-
         ValidateIdentity(hello.Self);
         if (hello.Expected != self.Node)
         {
@@ -238,9 +259,10 @@ internal sealed class PeerHandshake(
     }
 
     private HandshakeRejectedException? CheckHistory(HandshakeIdentity peer, MetadataHistoryId? position) =>
-        peer.ClusterId is not null && history?.Check(peer.Node, position) is { } reason
-            ? new HandshakeRejectedException(HandshakeRejectionCode.History, reason)
-            : null;
+        peer.ClusterId is null || history is null ? null
+        : position is null ? Malformed()
+        : history.Check(peer.Node, position.Value) is { } reason ? new(HandshakeRejectionCode.History, reason)
+        : null;
 
     private void ValidateSecret(bool hasSecret, NodeId peer)
     {

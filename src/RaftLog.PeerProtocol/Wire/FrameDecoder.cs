@@ -124,16 +124,12 @@ internal sealed class FrameDecoder(NodeId from, NodeId to, PayloadPool pool)
     {
         if (!reader.TryInt32(out var count) || !reader.TryUInt64(out var sum))
             return false;
-
-        // Release 0.2.0 sends no disk report.
-        var disk = default(DiskReport);
-        if (reader.Remaining >= 1 + sizeof(int) && reader.TryByte(out var state) && reader.TryInt32(out var latencyMs))
-            disk = new DiskReport((DiskState)state, TimeSpan.FromMilliseconds(latencyMs));
-
-        // Release 0.3.0 sends no space report.
-        SpaceReport? space = null;
-        if (reader.Remaining >= 1 + sizeof(long) && reader.TryByte(out var level) && reader.TryUInt64(out var inFlight))
-            space = new SpaceReport((SpaceLevel)level, long.CreateSaturating(inFlight));
+        if (!reader.TryByte(out var state) || !reader.TryInt32(out var latencyMs))
+            return false;
+        if (!reader.TryByte(out var level) || !reader.TryUInt64(out var inFlight))
+            return false;
+        var disk = new DiskReport((DiskState)state, TimeSpan.FromMilliseconds(latencyMs));
+        var space = new SpaceReport((SpaceLevel)level, long.CreateSaturating(inFlight));
         sink.OnNodeHeartbeat(new NodeHeartbeat(new QuiesceDigest(count, sum), disk, space));
         return true;
     }

@@ -13,12 +13,8 @@ internal static class PeerFrameEncoder
         buffer.WriteUInt64(heartbeat.Digest.Sum);
         buffer.WriteByte((byte)heartbeat.Disk.State);
         buffer.WriteInt32(int.CreateSaturating(heartbeat.Disk.Latency.TotalMilliseconds));
-        if (heartbeat.Space is { } space)
-        {
-            buffer.WriteByte((byte)space.Level);
-            buffer.WriteUInt64((ulong)space.InFlightBytesMax);
-        }
-
+        buffer.WriteByte((byte)heartbeat.Space.Level);
+        buffer.WriteUInt64((ulong)heartbeat.Space.InFlightBytesMax);
         buffer.Close(FrameFlags.Trailing);
     }
 

@@ -20,9 +20,6 @@ internal enum HistoryRelation
 
     /// <summary>Both metadata logs continued from one state, and committed different entries.</summary>
     Diverged,
-
-    /// <summary>The peer's release sends no history, although the cluster's format level requires one.</summary>
-    Unidentified,
 }
 
 /// <summary>The history of one broker's metadata log, and the rules for comparing histories (ADR 0008). Pure.</summary>
@@ -43,10 +40,8 @@ internal sealed record ClusterHistory(Guid Origin, Term MetadataTerm, Lineage Li
         return new Guid(SHA256.HashData(Encoding.ASCII.GetBytes(uuids)).AsSpan(0, 16), bigEndian: true);
     }
 
-    internal HistoryRelation Compare(MetadataHistoryId? position)
+    internal HistoryRelation Compare(MetadataHistoryId peer)
     {
-        if (position is not { } peer)
-            return Lineage.Length == 0 ? HistoryRelation.Compatible : HistoryRelation.Unidentified;
         if (peer.Origin != Origin)
             return HistoryRelation.OtherOrigin;
         if (IsSeparatedByRecovery(peer.MetadataTerm) || peer.Length > Lineage.Length)

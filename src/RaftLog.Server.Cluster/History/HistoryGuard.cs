@@ -110,7 +110,7 @@ internal sealed class HistoryGuard(
         return lineage.Saved;
     }
 
-    public string? Check(NodeId peer, MetadataHistoryId? position)
+    public string? Check(NodeId peer, MetadataHistoryId position)
     {
         var relation = Own.Compare(position);
         if (relation == HistoryRelation.Behind)
@@ -124,13 +124,7 @@ internal sealed class HistoryGuard(
                 StartCheck(behind, check);
         }
 
-        return relation switch
-        {
-            HistoryRelation.Compatible or HistoryRelation.Behind => null,
-            HistoryRelation.Unidentified =>
-                $"broker {peer} runs a release that is too old for the format level of broker {directory.NodeId}'s cluster: upgrade broker {peer}. If its data directory is from a lost cluster, also start it with an empty one",
-            _ => Mismatch(peer, relation),
-        };
+        return relation is HistoryRelation.Compatible or HistoryRelation.Behind ? null : Mismatch(peer, relation);
     }
 
     /// <summary>
@@ -211,7 +205,7 @@ internal sealed class HistoryGuard(
                         or OperationCanceledException
             )
         {
-            // The peer is down, or runs a release without this call.
+            // The peer is down, or has not joined a cluster.
             cancellationToken.ThrowIfCancellationRequested();
             return null;
         }

@@ -16,6 +16,9 @@ internal interface IPeerNetwork : IPeerTransport, IPeerCalls, IAsyncDisposable
     /// <summary>The peers at whose address a broker of another cluster responds.</summary>
     IReadOnlyCollection<NodeId> InOtherCluster { get; }
 
+    /// <summary>The running peers whose release is too old to connect to this broker.</summary>
+    IReadOnlyCollection<NodeId> TooOld { get; }
+
     /// <summary>The status of the links to other brokers. A broker that is not listed is unreachable.</summary>
     IReadOnlyList<LinkStatus> Links { get; }
 

@@ -5,10 +5,7 @@ namespace RaftLog.Server.Cluster.Network;
 /// <param name="IsUp">True while the link carries Raft messages.</param>
 /// <param name="RoundTrip">The last measured round-trip time.</param>
 /// <param name="Failure">The reason the link is down, if known.</param>
-/// <param name="IsCertificateRefused">
-/// True when the link is down because the peer's certificate was rejected. Older releases report this only in the
-/// failure text.
-/// </param>
+/// <param name="IsCertificateRefused">True when the link is down because the peer's certificate was rejected.</param>
 internal sealed record LinkStatus(
     int Broker,
     bool IsUp,

@@ -107,6 +107,8 @@ internal sealed class MemoryPeers(IPeerWire? wire = null)
                 ),
             ];
 
+        public IReadOnlyCollection<NodeId> TooOld => []; // this network has no protocol versions
+
         public IReadOnlyList<LinkStatus> Links =>
             [.. Connected.Select(static p => new LinkStatus(p.Value, IsUp: true, RoundTrip: null, Failure: null))];
 

@@ -73,6 +73,8 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
 
     public IReadOnlyCollection<NodeId> InOtherCluster => PeersThat(static p => !p.IsConnected && p.IsOtherCluster);
 
+    public IReadOnlyCollection<NodeId> TooOld => PeersThat(static p => !p.IsConnected && p.IsTooOld);
+
     public long MessagesDropped => _transport?.ListPeers().Sum(static p => p.MessagesDropped) ?? 0;
 
     public void Start(IPeerReceiver receiver, IPeerCallHandler calls)

@@ -18,7 +18,8 @@ public class AdmissionTests
     [Theory]
     [InlineData("secret", "secrets of the two brokers differ")]
     [InlineData("cluster", "belongs to cluster")]
-    [InlineData("version", "versions")]
+    [InlineData("newer", "the release of node 1 is too old for a rolling upgrade")]
+    [InlineData("older", "the release of node 2 is too old for a rolling upgrade")]
     public async Task A_mismatched_peer_is_rejected_and_both_sides_report_why(string misfit, string said)
     {
         await using var a = await TestPeer.StartAsync(1);
@@ -29,7 +30,8 @@ public class AdmissionTests
                 {
                     SharedSecrets = static () => [Encoding.ASCII.GetBytes("some other secret")],
                 },
-                "version" => options with { Versions = new PeerVersionRange(3, 4) },
+                "newer" => options with { Versions = new PeerVersionRange(3, 4) },
+                "older" => options with { Versions = new PeerVersionRange(1, 1) },
                 _ => options,
             }
         );
@@ -44,7 +46,10 @@ public class AdmissionTests
         Assert.Contains(said, failure.Message, StringComparison.Ordinal);
         await a.LoggedAsync(LogLevel.Error, said);
         await b.LoggedAsync(LogLevel.Warning, said);
-        Assert.Equal((false, misfit == "cluster"), (a.Status.IsConnected, a.Status.IsOtherCluster));
+        Assert.Equal(
+            (false, misfit == "cluster", misfit == "older"),
+            (a.Status.IsConnected, a.Status.IsOtherCluster, a.Status.IsTooOld)
+        );
     }
 
     [Fact]
@@ -274,7 +279,6 @@ public class AdmissionTests
             new HandshakeStream(input, new StreamOutput(stream, new Liveness())),
             peer.Node,
             PeerLane.Urgent,
-            provesNewestSecretFirst: false,
             Token
         );
         return client;

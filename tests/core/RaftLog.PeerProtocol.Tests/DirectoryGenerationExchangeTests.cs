@@ -55,7 +55,7 @@ public class DirectoryGenerationExchangeTests
     }
 
     [Fact]
-    public async Task A_peer_of_an_earlier_release_sends_no_generation_and_is_not_checked()
+    public async Task A_peer_that_sends_no_generation_is_not_checked()
     {
         var ages = new FakeDirectoryGenerations(own: 3);
         await using var a = await StartAsync(1, ages);

@@ -302,17 +302,13 @@ public class LinkTests
         await a.UntilConnectedAsync();
     }
 
-    [Theory]
-    [InlineData(1, 1)]
-    [InlineData(2, 1)]
-    [InlineData(1, 2)]
-    [InlineData(2, 2)]
-    public async Task Idle_connections_skip_pings_only_if_both_ends_can(ushort diallerMax, ushort acceptorMax)
+    [Fact]
+    public async Task Idle_connections_skip_pings()
     {
         const int Intervals = 3 * Liveness.SkippedPingsMax;
         var time = new FakeTimeProvider();
-        await using var a = await TestPeer.StartAsync(1, configure: options => WithVersion(options, diallerMax));
-        await using var b = await TestPeer.StartAsync(2, configure: options => WithVersion(options, acceptorMax));
+        await using var a = await TestPeer.StartAsync(1, configure: WithTime);
+        await using var b = await TestPeer.StartAsync(2, configure: WithTime);
         a.Introduce(b);
         await a.UntilConnectedAsync();
         var lanes = a.Transport.Lanes.ToList();
@@ -326,16 +322,14 @@ public class LinkTests
             );
         }
 
-        var pingsOfOtherLanes =
-            (diallerMax, acceptorMax) == (2, 2) ? Intervals / (Liveness.SkippedPingsMax + 1) : Intervals;
+        var pingsOfOtherLanes = Intervals / (Liveness.SkippedPingsMax + 1);
         Assert.All(lanes, lane =>
             Assert.Equal(lane.Kind == LaneKind.Urgent ? Intervals : pingsOfOtherLanes, (int?)lane.Current?.PingsSent)
         );
 
-        PeerTransportOptions WithVersion(PeerTransportOptions options, ushort max) =>
+        PeerTransportOptions WithTime(PeerTransportOptions options) =>
             options with
             {
-                Versions = new(1, max),
                 Time = time,
                 SilenceMax = TimeSpan.FromSeconds(2),
             };

@@ -56,7 +56,7 @@ public sealed class ClusterSpace
             Record(broker, null);
     }
 
-    /// <summary>Stores a broker's report. Null removes it, for a broker that reports nothing.</summary>
+    /// <summary>Stores a broker's report. Null removes it.</summary>
     internal void Record(NodeId broker, SpaceReport? report)
     {
         bool hasFullChanged;

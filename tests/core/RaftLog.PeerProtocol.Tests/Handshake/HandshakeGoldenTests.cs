@@ -63,7 +63,7 @@ public class HandshakeGoldenTests
     }
 
     [Fact]
-    public void The_generation_is_a_trailing_field_and_earlier_releases_omit_it()
+    public void The_generation_is_an_optional_trailing_field()
     {
         var hello = HandshakeCodec.Encode(Hello with { Generation = 0x0102030405060708 });
         var challenge = HandshakeCodec.Encode(Challenge with { LastSeenGeneration = 258 });

@@ -20,8 +20,8 @@ public class HandshakeMatrixTests
             { "other cluster", (int)HandshakeRejectionCode.Cluster, true, "correct the addresses" },
             { "history seen by the acceptor", (int)HandshakeRejectionCode.History, true, "node 1 has length 1" },
             { "history seen by the dialler", (int)HandshakeRejectionCode.History, false, "node 2 has length 1" },
-            { "dialler without history", (int)HandshakeRejectionCode.History, true, "node 1 has no history" },
-            { "acceptor without history", (int)HandshakeRejectionCode.History, false, "node 2 has no history" },
+            { "dialler without history", (int)HandshakeRejectionCode.Malformed, true, "malformed" },
+            { "acceptor without history", (int)HandshakeRejectionCode.Malformed, false, "malformed" },
             { "older dialler", (int)HandshakeRejectionCode.Version, true, "upgrade" },
             { "older acceptor", (int)HandshakeRejectionCode.Version, true, "upgrade" },
             { "other secret", (int)HandshakeRejectionCode.Secret, true, "configure the same" },
@@ -120,13 +120,7 @@ public class HandshakeMatrixTests
         var (toAcceptor, toDialler) = (new Pipe(), new Pipe());
         var dialling = CatchAsync(
             New(Identity(1, "c"))
-                .DialAsync(
-                    Stream(toDialler.Reader, toAcceptor.Writer),
-                    new NodeId(2),
-                    PeerLane.Urgent,
-                    provesNewestSecretFirst: false,
-                    Token
-                )
+                .DialAsync(Stream(toDialler.Reader, toAcceptor.Writer), new NodeId(2), PeerLane.Urgent, Token)
         );
         var mirror = Stream(toAcceptor.Reader, toDialler.Writer);
 
@@ -240,13 +234,7 @@ public class HandshakeMatrixTests
     {
         var (toAcceptor, toDialler) = (new Pipe(), new Pipe());
         var dialling = CatchAsync(
-            dialler.DialAsync(
-                Stream(toDialler.Reader, toAcceptor.Writer),
-                new NodeId(expected),
-                PeerLane.Bulk,
-                provesNewestSecretFirst: false,
-                Token
-            )
+            dialler.DialAsync(Stream(toDialler.Reader, toAcceptor.Writer), new NodeId(expected), PeerLane.Bulk, Token)
         );
         var accepting = CatchAsync(acceptor.AcceptAsync(Stream(toAcceptor.Reader, toDialler.Writer), Token));
         return (await dialling, await accepting);
@@ -268,9 +256,7 @@ public class HandshakeMatrixTests
     {
         public MetadataHistoryId Position => new(Guid.Empty, Term.Zero, length, Latest: 0);
 
-        public string? Check(NodeId peer, MetadataHistoryId? position) =>
-            position is not { } given ? $"node {peer} has no history"
-            : given.Length < length ? $"node {peer} has length {given.Length}"
-            : null;
+        public string? Check(NodeId peer, MetadataHistoryId position) =>
+            position.Length < length ? $"node {peer} has length {position.Length}" : null;
     }
 }

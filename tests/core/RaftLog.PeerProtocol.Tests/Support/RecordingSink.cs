@@ -33,7 +33,7 @@ internal sealed class RecordingSink : IFrameSink
     public void OnNodeHeartbeat(NodeHeartbeat heartbeat) =>
         Others.Add(
             $"heartbeat {heartbeat.Digest.Count} {heartbeat.Digest.Sum:x} {heartbeat.Disk.State} {heartbeat.Disk.Latency}"
-                + (heartbeat.Space is var (level, inFlight) ? $" {level} {inFlight}" : "")
+                + $" {heartbeat.Space.Level} {heartbeat.Space.InFlightBytesMax}"
         );
 
     public void OnQuiesce(QuiesceStep step, in QuiescePoint point) =>

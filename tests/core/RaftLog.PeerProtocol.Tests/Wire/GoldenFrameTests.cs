@@ -165,40 +165,23 @@ public class GoldenFrameTests
     }
 
     [Fact]
-    public void A_heartbeat_without_a_disk_report_counts_as_a_healthy_disk()
-    {
-        var sink = new RecordingSink();
-
-        Assert.True(Frames.TryDecode(Convert.FromHexString(Golden.NodeHeartbeat), sink));
-        Assert.Equal(["heartbeat 3 fedcba9876543210 Healthy 00:00:00"], sink.Others);
-    }
-
-    [Fact]
     public void Small_frames()
     {
         var pool = new PayloadPool();
         var point = new QuiescePoint(Frames.Group, new Term(4), new LogIndex(99));
 
         Check(
-            Golden.NodeHeartbeatWithDisk,
+            Golden.NodeHeartbeat,
             buffer =>
                 PeerFrameEncoder.WriteNodeHeartbeat(
                     buffer,
                     new NodeHeartbeat(
                         new QuiesceDigest(3, 0xFEDCBA9876543210),
-                        new DiskReport(DiskState.Failed, TimeSpan.FromMilliseconds(5250))
+                        new DiskReport(DiskState.Failed, TimeSpan.FromMilliseconds(5250)),
+                        new SpaceReport(SpaceLevel.Full, 258)
                     )
                 ),
-            "heartbeat 3 fedcba9876543210 Failed 00:00:05.2500000"
-        );
-        Check(
-            Golden.NodeHeartbeatWithSpace,
-            buffer =>
-                PeerFrameEncoder.WriteNodeHeartbeat(
-                    buffer,
-                    new NodeHeartbeat(new QuiesceDigest(3, 4), Space: new(SpaceLevel.Full, 258))
-                ),
-            "heartbeat 3 4 Healthy 00:00:00 Full 258"
+            "heartbeat 3 fedcba9876543210 Failed 00:00:05.2500000 Full 258"
         );
         Check(
             Golden.Quiesce,

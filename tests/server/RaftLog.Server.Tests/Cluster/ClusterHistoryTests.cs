@@ -40,13 +40,6 @@ public sealed class ClusterHistoryTests
     }
 
     [Fact]
-    public void An_earlier_release_is_accepted_only_until_the_cluster_has_a_lineage()
-    {
-        Assert.Equal(HistoryRelation.Compatible, Of().Compare(null));
-        Assert.Equal(HistoryRelation.Unidentified, Of(1).Compare(null));
-    }
-
-    [Fact]
     public void A_snapshot_retains_the_latest_ids_and_older_positions_are_accepted()
     {
         const int Length = Lineage.IdsMax + 2;
@@ -63,19 +56,6 @@ public sealed class ClusterHistoryTests
         Assert.True(lineage.Continues(3, 3));
         Assert.False(lineage.Continues(3, -1));
         Assert.True(lineage.Continues(2, -1));
-    }
-
-    [Theory]
-    [InlineData(ClusterFeatures.HistoryLevel - 1, 0)]
-    [InlineData(ClusterFeatures.HistoryLevel, 1)]
-    public void The_registration_that_reaches_the_format_level_starts_the_lineage(int level, int length)
-    {
-        var machine = NewMachine();
-        var registration = new Decision<MetadataResult>([new FormatLevelRecord(level)], MetadataResult.Done);
-
-        machine.Replay(LineageDecisions.Extend(machine.Image, registration, id: 5).Records);
-
-        Assert.Equal(length, machine.Image.Lineage.Length);
     }
 
     private static MetadataMachine NewMachine() => new(new ConfigLookup(new NodeId(1), StaticConfigs.Empty));
