@@ -75,7 +75,4 @@ public sealed class EmbeddedBrokerOptions
 
     /// <summary>The time without heartbeats after which a cluster's broker is fenced; null for a few seconds.</summary>
     internal TimeSpan? SessionTimeout { get; set; }
-
-    /// <summary>The highest format level that the broker supports, to imitate an earlier release.</summary>
-    internal int FormatLevelMax { get; set; } = Configs.ClusterFeatures.FormatLevelMax;
 }

@@ -50,7 +50,6 @@ internal sealed class HostedBroker : IAsyncDisposable
     private readonly ILoggerFactory? _loggers;
     private readonly ClusterNodeSettings? _node;
     private readonly SessionOptions _sessions;
-    private readonly int _formatLevelMax;
     private readonly TimeProvider? _clock;
     private readonly RequestTuning _tuneRequests;
     private readonly bool _poisonsPayloads;
@@ -66,7 +65,6 @@ internal sealed class HostedBroker : IAsyncDisposable
     internal HostedBroker(EmbeddedBrokerOptions options, ClusterNodeSettings? node = null)
     {
         _node = node;
-        _formatLevelMax = options.FormatLevelMax;
         _clock = options.Clock;
         (_tuneRequests, _poisonsPayloads) = (options.TuneRequests, options.PoisonsPayloads);
         _sessions = options.SessionTimeout is { } timeout
@@ -292,6 +290,5 @@ internal sealed class HostedBroker : IAsyncDisposable
             PoisonsPayloads = _poisonsPayloads,
             OpenPeerNetwork = _node?.OpenNetwork,
             Sessions = _node is null ? null : _sessions,
-            FormatLevelMax = _formatLevelMax,
         };
 }

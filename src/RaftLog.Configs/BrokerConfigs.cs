@@ -619,8 +619,7 @@ public static class BrokerConfigs
                     RackAwareSelector,
                     ""
                 )
-                .Dynamic()
-                .Since(ClusterFeatures.FollowerFetchLevel),
+                .Dynamic(),
             Long(
                 "replica.lag.time.max.ms",
                 30_000,

@@ -22,14 +22,13 @@ public readonly record struct SupportedFeature(string Name, short LevelMin, shor
 /// Kafka does.
 /// </item>
 /// <item>
-/// <c>transaction.version</c> is finalized at 2, which makes Java 4 and franz-go use protocol v2 (KIP-890). A cluster
-/// bootstrapped below <see cref="TransactionsLevel"/> finalizes it with UpdateFeatures. Brokers serve both protocols,
-/// selected by the request version.
+/// <c>transaction.version</c> is finalized at 2, which makes Java 4 and franz-go use protocol v2 (KIP-890). An older
+/// cluster finalizes it with UpdateFeatures. Brokers serve both protocols, selected by the request version.
 /// </item>
 /// <item><c>kraft.version</c> is absent: it gates AddRaftVoter and related APIs, which are specific to KRaft.</item>
 /// <item>
-/// <c>share.version</c> is finalized at 1, for share groups (KIP-932). A cluster bootstrapped below
-/// <see cref="SharesLevel"/> finalizes it with UpdateFeatures.
+/// <c>share.version</c> is finalized at 1, for share groups (KIP-932). An older cluster finalizes it with
+/// UpdateFeatures.
 /// </item>
 /// <item><c>eligible.leader.replicas.version</c> and <c>streams.version</c> are absent, as are their APIs.</item>
 /// </list>
@@ -70,106 +69,14 @@ public static class ClusterFeatures
     /// <summary>The name under which ApiVersions reports the format level, and UpdateFeatures raises it.</summary>
     public const string FormatLevelFeature = "raftlog.format.level";
 
-    /// <summary>The oldest RaftLog format level this release can run.</summary>
-    public const int FormatLevelMin = 1;
-
     /// <summary>
-    /// The newest RaftLog format level this release can run. It gates which entry kinds, records and frames are
-    /// written.
+    /// The previous release's highest format level. This release serves clients only at or above it, and first raises
+    /// an older cluster to it in an offline upgrade (ADR 0008). Only a higher level gates what brokers write.
     /// </summary>
+    public const int FormatLevelMin = 12;
+
+    /// <summary>The highest format level that this release supports.</summary>
     public const int FormatLevelMax = 12;
-
-    /// <summary>
-    /// The first format level that supports unclean recovery of a partition from one surviving replica (ADR 0013).
-    /// </summary>
-    public const int UncleanElectionLevel = 2;
-
-    /// <summary>The first format level that supports witnesses (ADR 0012).</summary>
-    public const int WitnessLevel = 2;
-
-    /// <summary>The first format level that stores users and their credentials in the metadata.</summary>
-    public const int UsersLevel = 3;
-
-    /// <summary>The first format level that stores ACLs and quotas in the metadata.</summary>
-    public const int AclsLevel = 4;
-
-    /// <summary>
-    /// The first format level with transactional batches and markers in logs, and transaction state in snapshots.
-    /// </summary>
-    public const int TransactionsLevel = 5;
-
-    /// <summary>The first format level that supports log compaction.</summary>
-    public const int CompactionLevel = 5;
-
-    /// <summary>The first format level at which brokers use a write-ahead log, which earlier releases ignore.</summary>
-    public const int WalLevel = 6;
-
-    /// <summary>A broker that supports this level serves consumers as a follower (ADR 0033).</summary>
-    public const int FollowerFetchLevel = 6;
-
-    /// <summary>The first format level with maintenance mode and the balancer (ADR 0032).</summary>
-    public const int OperationsLevel = 6;
-
-    /// <summary>The first format level with group configs, share groups and their delivery state (ADR 0034).</summary>
-    public const int SharesLevel = 6;
-
-    /// <summary>
-    /// The first format level with catalogs of objects in partitions, and a backup id in the metadata.
-    /// </summary>
-    public const int TieringLevel = 6;
-
-    /// <summary>The first format level with the schema registry and schema id validation (ADR 0036).</summary>
-    public const int SchemasLevel = 6;
-
-    /// <summary>The first format level at which a cluster and its backup identify their history (ADR 0035).</summary>
-    public const int HistoryLevel = 7;
-
-    /// <summary>The first format level whose delivery state records why a delivery failed (ADR 0034).</summary>
-    public const int DeliveryFailuresLevel = 7;
-
-    /// <summary>The first format level whose snapshots hold the sizes of a partition's commands.</summary>
-    public const int CommandSizesLevel = 7;
-
-    /// <summary>
-    /// The first format level at which every broker parses Protobuf's edition 2026 and feature files.
-    /// </summary>
-    public const int ProtobufFeaturesLevel = 7;
-
-    /// <summary>The first format level at which a cluster starts although most of its voters are not seeds.</summary>
-    public const int VoterSpreadLevel = 7;
-
-    /// <summary>A controller that supports this level places a witness where a reassignment asks for it.</summary>
-    public const int PlannedWitnessLevel = 7;
-
-    /// <summary>The first format level with mirrors in the metadata and in partitions (ADR 0041).</summary>
-    public const int MirrorLevel = 8;
-
-    /// <summary>The first format level with branches in the metadata and in committed offsets (ADR 0044).</summary>
-    public const int BranchLevel = 9;
-
-    /// <summary>The first format level whose metadata holds the restart lease (ADR 0046).</summary>
-    public const int RestartLeaseLevel = 10;
-
-    /// <summary>The first format level whose metadata lists the replaced data directories (ADR 0008).</summary>
-    public const int ReplacedDirectoriesLevel = 10;
-
-    /// <summary>The first format level at which recoveries ask the transaction coordinators (ADR 0048).</summary>
-    public const int ReconciliationLevel = 11;
-
-    /// <summary>The first format level whose metadata has the time of a mirror's checkpoint (ADR 0041).</summary>
-    public const int MirrorCheckpointLevel = 11;
-
-    /// <summary>The first format level whose metadata has the newest schema ids (ADR 0044).</summary>
-    public const int RecentSchemaIdsLevel = 11;
-
-    /// <summary>The first format level at which a share group can have its own expiry (ADR 0034).</summary>
-    public const int ShareExpiryLevel = 11;
-
-    /// <summary>The first format level at which a new cluster gives its topics three replicas by default.</summary>
-    public const int ReplicatedDefaultLevel = 11;
-
-    /// <summary>The first format level whose metadata has the time of a topic's latest recovery (ADR 0044).</summary>
-    public const int RecoveryTimeLevel = 12;
 
     /// <summary>The features this release supports, for ApiVersions; ordered by name.</summary>
     public static ImmutableArray<SupportedFeature> Supported { get; } =

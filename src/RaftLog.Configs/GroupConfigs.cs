@@ -48,8 +48,7 @@ public static class GroupConfigs
     public static ConfigRegistry Registry { get; } =
         new([
             .. Inherited().Select(static definition => definition.From($"group.{definition.Name}")),
-            .. Expiry()
-                .Select(static definition => definition.From(definition.Name).Since(ClusterFeatures.ShareExpiryLevel)),
+            .. Expiry().Select(static definition => definition.From(definition.Name)),
             Text(
                     ShareAutoOffsetReset,
                     "latest",

@@ -27,22 +27,19 @@ public static class OperationsConfigs
                     false,
                     "Whether this broker is in maintenance mode: it keeps replicating, and leads only what no other broker can. Set for one broker at a time."
                 )
-                .Dynamic()
-                .Since(ClusterFeatures.OperationsLevel),
+                .Dynamic(),
             Boolean(
                     BalancerExclude,
                     false,
                     "Whether the balancer avoids this broker when it places replicas. Set per broker."
                 )
-                .Dynamic()
-                .Since(ClusterFeatures.OperationsLevel),
+                .Dynamic(),
             Boolean(
                     BalancerEnable,
                     false,
                     "Whether the controller balances replicas continuously, and recreates the replicas of lost brokers. Set cluster-wide."
                 )
-                .Dynamic()
-                .Since(ClusterFeatures.OperationsLevel),
+                .Dynamic(),
             Long(
                     BalancerDownTimeoutMs,
                     900_000,
@@ -50,8 +47,7 @@ public static class OperationsConfigs
                     1000,
                     365L * 86_400_000
                 )
-                .Dynamic()
-                .Since(ClusterFeatures.OperationsLevel),
+                .Dynamic(),
             Int(
                     BalancerMaxReassignments,
                     8,
@@ -59,8 +55,7 @@ public static class OperationsConfigs
                     2,
                     1000
                 )
-                .Dynamic()
-                .Since(ClusterFeatures.OperationsLevel),
+                .Dynamic(),
         ];
 
     /// <summary>Returns an error message if the config is set for the wrong resource; otherwise null.</summary>

@@ -36,11 +36,8 @@ public static class ShareConfigs
                 1_000_000
             ),
             Text(DeadLetterPrefix, "dlq.", "The prefix that the names of dead-letter topics must have. May be empty.")
-                .Dynamic()
-                .Since(ClusterFeatures.SharesLevel),
-            Boolean(DeadLetterAutoCreate, false, "Whether brokers create a missing dead-letter topic.")
-                .Dynamic()
-                .Since(ClusterFeatures.SharesLevel),
+                .Dynamic(),
+            Boolean(DeadLetterAutoCreate, false, "Whether brokers create a missing dead-letter topic.").Dynamic(),
         ];
 
     private static ConfigDefinition[] DefaultAndBounds(string name, int lowest, int highest)

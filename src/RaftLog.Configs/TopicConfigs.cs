@@ -249,33 +249,30 @@ public static class TopicConfigs
 
     public static readonly TopicConfig<bool> AcceptsDeadLetters = Declare<bool>(
         Boolean(
-                "errors.deadletterqueue.group.enable",
-                false,
-                "Whether brokers may write share groups' dead letters to this topic."
-            )
-            .Since(ClusterFeatures.SharesLevel)
+            "errors.deadletterqueue.group.enable",
+            false,
+            "Whether brokers may write share groups' dead letters to this topic."
+        )
     );
 
     public static readonly TopicConfig<bool> ShareSchedulingEnable = Declare<bool>(
         Boolean(
-                "raftlog.share.scheduling.enable",
-                false,
-                "Whether share groups receive a record only at the time in its raftlog-deliver-at header. RaftLog only."
-            )
-            .Since(ClusterFeatures.SharesLevel)
+            "raftlog.share.scheduling.enable",
+            false,
+            "Whether share groups receive a record only at the time in its raftlog-deliver-at header. RaftLog only."
+        )
     );
 
     public static readonly TopicConfig<string> ShareRetentionPolicy = Declare<string>(
         Text(
-                "share.retention.policy",
-                ShareRetentionDelete,
-                "How retention treats records that a share group has not finished: 'delete' deletes them, 'wait' keeps them, and"
-                    + " 'dead-letter' deletes them after their dead letters are committed. RaftLog only.",
-                ShareRetentionDelete,
-                ShareRetentionWait,
-                ShareRetentionDeadLetter
-            )
-            .Since(ClusterFeatures.DeliveryFailuresLevel)
+            "share.retention.policy",
+            ShareRetentionDelete,
+            "How retention treats records that a share group has not finished: 'delete' deletes them, 'wait' keeps them, and"
+                + " 'dead-letter' deletes them after their dead letters are committed. RaftLog only.",
+            ShareRetentionDelete,
+            ShareRetentionWait,
+            ShareRetentionDeadLetter
+        )
     );
 
     public static readonly TopicConfig<bool> RemoteStorageEnable = Declare<bool>(
@@ -442,11 +439,10 @@ public static class TopicConfigs
     private static TopicConfig<bool> SchemaValidation(string part) =>
         Declare<bool>(
             Boolean(
-                    $"raftlog.{part}.schema.validation",
-                    false,
-                    $"Whether to reject a record whose {part} lacks a schema id of the subject TOPIC-{part} in the built-in schema registry. RaftLog only."
-                )
-                .Since(ClusterFeatures.SchemasLevel)
+                $"raftlog.{part}.schema.validation",
+                false,
+                $"Whether to reject a record whose {part} lacks a schema id of the subject TOPIC-{part} in the built-in schema registry. RaftLog only."
+            )
         );
 
     private static string? ThrottledReplicas(string value, string name)

@@ -36,6 +36,9 @@ public sealed class ClusterOptions
     /// </summary>
     public bool HoldFormatLevel { get; set; }
 
+    /// <summary>The ids of brokers that an offline upgrade does not wait for, because they cannot start.</summary>
+    public List<int> UpgradeWithout { get; set; } = [];
+
     /// <summary>Continuous balancing, which is off by default.</summary>
     public BalancerOptions Balancer { get; set; } = new();
 

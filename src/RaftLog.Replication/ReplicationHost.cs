@@ -201,13 +201,6 @@ public sealed class ReplicationHost : IDisposable
         set => _retention.Interval = value;
     }
 
-    /// <summary>True once every broker can read snapshots that exempt commands from <c>retention.bytes</c>.</summary>
-    public bool StoresCommandSizes
-    {
-        get => _partitionServices.StoresCommandSizes;
-        set => _partitionServices.StoresCommandSizes = value;
-    }
-
     /// <summary>The number of quiesced groups, which get no ticks and send no messages.</summary>
     public int QuiescedCount => _services.Liveness.QuiescedCount;
 

@@ -26,9 +26,6 @@ public abstract class ParsedSchema
     /// <summary>Null except for Protobuf.</summary>
     public virtual MessageLayout? Layout => null;
 
-    /// <summary>Names a construct in this schema that release 0.2.0 cannot parse; null if there is none.</summary>
-    public virtual string? NewSyntax => null;
-
     /// <summary>
     /// Describes a name that has two definitions in the schema and its references; null if there is none. Clients
     /// disagree on the data of such a schema. It is parsed nevertheless, because registries have stored such schemas.

@@ -34,13 +34,6 @@ internal static partial class Log
     internal static partial void TopicDeleted(ILogger logger, string topic, int partitions, int replicas, string who);
 
     [LoggerMessage(
-        4303,
-        LogLevel.Warning,
-        "Compaction of topic {Topic} (cleanup.policy=compact) is delayed until all brokers run a release that supports it. Until then, {Instead}"
-    )]
-    internal static partial void CompactionWaits(ILogger logger, string topic, string instead);
-
-    [LoggerMessage(
         4304,
         LogLevel.Warning,
         "Topic {Topic} has {Replicas} replicas, and no spare broker to host its witnesses: a partition that loses {Half} of its replicas is offline until one returns. The next broker that joins the cluster gets the witnesses"

@@ -39,6 +39,9 @@ internal sealed class MetadataState(MetadataMachine machine) : RecordlessState
     /// </summary>
     internal IEnumerable<BrokerImage> LoggedBrokers => Volatile.Read(ref _latest).Brokers.Values;
 
+    /// <summary>The format level in the local log, committed or not. Thread-safe.</summary>
+    internal int LoggedFormatLevel => Volatile.Read(ref _latest).FormatLevel;
+
     /// <summary>
     /// The last index known to be committed (inclusive), which <see cref="Committed"/> covers. Thread-safe.
     /// </summary>

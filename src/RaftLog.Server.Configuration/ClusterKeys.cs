@@ -26,6 +26,15 @@ internal static class ClusterKeys
                     (o, v) => o.HoldFormatLevel = v,
                     "Whether the format level stays as it is after an upgrade, so that the cluster can be downgraded. One broker's setting holds the whole cluster. To raise the level: `raftlog cluster features upgrade raftlog.format.level`."
                 ),
+                new ValueListKey<ClusterOptions, int>(
+                    "upgradeWithout",
+                    new WholeNumber(0),
+                    o => o.UpgradeWithout,
+                    "The ids of brokers that an offline upgrade does not wait for, because they cannot start. One broker's setting is enough, and it overrides their `cluster.holdFormatLevel`. They keep their replicas, and can return with the new release."
+                )
+                {
+                    AllowsEmpty = true,
+                },
                 Key(
                     "replicationConnections",
                     new Optional<int>(new WholeNumber(1, 32)),

@@ -106,7 +106,7 @@ internal static class SecurityKeys
             "sasl",
             o => o.Sasl,
             "SASL authentication. Only with `security: saslTls` or `saslPlaintext`.",
-            new EnumListKey<ListenerSaslOptions, ListenerSaslMechanism>(
+            new ValueListKey<ListenerSaslOptions, ListenerSaslMechanism>(
                 "mechanisms",
                 Mechanism,
                 o => o.Mechanisms,

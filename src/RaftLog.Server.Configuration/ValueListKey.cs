@@ -1,12 +1,13 @@
 namespace RaftLog.Server.Configuration;
 
 /// <summary>
-/// A key whose value is a list of distinct keywords from a fixed set. It also accepts one comma-separated string.
+/// A key whose value is a list of distinct values. It also accepts one comma-separated string.
 /// </summary>
-internal sealed class EnumListKey<TOwner, T>(string name, OneOf<T> word, Func<TOwner, List<T>> get, string doc)
+internal sealed class ValueListKey<TOwner, T>(string name, ValueType<T> type, Func<TOwner, List<T>> get, string doc)
     : ConfigKey<TOwner>(name, doc)
-    where T : struct, Enum
 {
+    public bool AllowsEmpty { get; init; }
+
     public override KeyShape Shape => KeyShape.Words;
 
     public override void Bind(TOwner owner, ConfigNode node, string path, ConfigErrors errors)
@@ -15,26 +16,26 @@ internal sealed class EnumListKey<TOwner, T>(string name, OneOf<T> word, Func<TO
             return;
         if (node.Kind == RawKind.Mapping || node.Items.Values.Any(static item => item.Kind != RawKind.Scalar))
         {
-            errors.Add(node.Origin, path, $"expected a list of these values: {word.Bounds}");
+            errors.Add(node.Origin, path, $"expected a list in which each item is {type.Label}");
             return;
         }
 
-        var words = new List<T>();
+        var values = new List<T>();
         foreach (
             var text in node.Kind == RawKind.List
                 ? node.Items.Values.Select(static item => item.Text)
                 : node.Text.Split(',')
         )
         {
-            if (word.TryParse(text.Trim(), out var value, out var problem))
-                words.Add(value);
+            if (type.TryParse(text.Trim(), out var value, out var problem))
+                values.Add(value);
             else
                 errors.Add(node.Origin, path, problem);
         }
 
         var list = get(owner);
         list.Clear();
-        list.AddRange(words);
+        list.AddRange(values);
         if (errors.IsValid(path) && ProblemWith(list) is { } wrong)
             errors.Add(node.Origin, path, wrong);
     }
@@ -50,19 +51,19 @@ internal sealed class EnumListKey<TOwner, T>(string name, OneOf<T> word, Func<TO
             new KeyDescription(
                 path,
                 KeyShape.Value,
-                $"[{string.Join(", ", get(owner).Select(word.Format))}]",
-                word.Bounds,
+                $"[{string.Join(", ", get(owner).Select(type.Format))}]",
+                type.Bounds ?? "",
                 Doc,
-                $$"""{ "type": ["array", "string"], "items": {{word.JsonSchema}}, "minItems": 1, "uniqueItems": true }"""
+                $$"""{ "type": ["array", "string"], "items": {{type.JsonSchema}}, "minItems": {{(AllowsEmpty ? 0 : 1)}}, "uniqueItems": true }"""
             )
         );
 
-    private string? ProblemWith(List<T> words)
+    private string? ProblemWith(List<T> values)
     {
-        if (words.Count == 0)
-            return $"needs at least one of {word.Bounds}";
-        if (words.Distinct().Count() < words.Count)
+        if (values.Count == 0 && !AllowsEmpty)
+            return $"needs at least one of {type.Bounds}";
+        if (values.Distinct().Count() < values.Count)
             return "contains a duplicate";
-        return words.Select(word.ProblemWith).FirstOrDefault(static problem => problem is not null);
+        return values.Select(type.ProblemWith).FirstOrDefault(static problem => problem is not null);
     }
 }

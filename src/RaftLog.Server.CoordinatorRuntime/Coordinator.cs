@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
-using RaftLog.Configs;
 using RaftLog.Coordination;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
@@ -34,7 +33,6 @@ internal class Coordinator : IDisposable
     private readonly ConcurrentDictionary<RaftGroupId, CoordinatorShard> _shards = new();
     private readonly ITimer _sweeps;
     private int _isSweeping;
-    private bool _hasWarnedNotCompacted;
     private bool _isStopped;
 
     internal Coordinator(CoordinatorServices services, CoordinatorKind kind)
@@ -175,11 +173,8 @@ internal class Coordinator : IDisposable
             return;
         try
         {
-            var image = _services.Cluster.Image;
-            if (image.TryGetTopic(_kind.Topic, out var topic))
+            if (_services.Cluster.Image.TryGetTopic(_kind.Topic, out var topic))
                 AttachAll(topic);
-            if (topic is not null)
-                WarnIfNotCompacted(image);
             foreach (var shard in _shards.Values)
                 shard.Sweep();
         }
@@ -187,19 +182,6 @@ internal class Coordinator : IDisposable
         {
             Volatile.Write(ref _isSweeping, 0);
         }
-    }
-
-    private void WarnIfNotCompacted(MetadataImage image)
-    {
-        if (_hasWarnedNotCompacted || image.FormatLevel >= ClusterFeatures.CompactionLevel)
-            return;
-        var behind = image.Brokers.Values.Where(broker =>
-            broker.Id != _services.Cluster.SelfId && broker.FormatLevelMax < ClusterFeatures.CompactionLevel
-        );
-        var brokers = string.Join(", ", behind.Select(static broker => broker.Id));
-        _hasWarnedNotCompacted = brokers.Length > 0;
-        if (_hasWarnedNotCompacted)
-            Log.NotCompacted(_services.Logger, _kind.Topic, ClusterFeatures.CompactionLevel, brokers);
     }
 
     private void AttachAll(TopicImage topic)

@@ -53,13 +53,6 @@ internal static partial class Log
     );
 
     [LoggerMessage(
-        4211,
-        LogLevel.Warning,
-        "{Topic} is not compacted and keeps growing until every broker supports format level {FormatLevel}. Upgrade or unregister these brokers: {Brokers}"
-    )]
-    internal static partial void NotCompacted(ILogger logger, string topic, int formatLevel, string brokers);
-
-    [LoggerMessage(
         4205,
         LogLevel.Warning,
         "Clients cannot use {Subject} yet, because the topic {Topic} cannot be created: {Reason}. Creation is retried on each client request"

@@ -1,5 +1,4 @@
 using RaftLog.Admin;
-using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.PeerProtocol;
 using RaftLog.Server.Cluster;
@@ -91,8 +90,6 @@ internal sealed class MirrorService : IAsyncDisposable
     internal async Task<MirrorReceipt> ChangeAsync(MirrorRequest request)
     {
         var cluster = _services.Cluster;
-        if (cluster.Image.CheckFormatLevel(ClusterFeatures.MirrorLevel, "Mirroring") is { } tooEarly)
-            throw new MirrorException(ErrorCode.PolicyViolation, tooEarly);
         if (cluster.Controller is not { IsNone: false } controller)
             throw new MirrorException(ErrorCode.NotController, "Nothing was changed, because there is no controller.");
         var response = await _calls.CallAsync(controller, request, AdminContract.MirrorTimeout, CancellationToken.None);

@@ -186,14 +186,6 @@ internal static class Problems
             "Before a planned move, let them finish their records."
         );
 
-    internal static MirrorProblem Level8ShareGroups { get; } =
-        ShareGroups with
-        {
-            Message = "The delivery state of share groups is not copied below format level 9.",
-            Advice =
-                "After the promotion, run 'raftlog queue create GROUP TOPIC --from start'. Use '--from end' only if the group had finished its records at the source.",
-        };
-
     internal static MirrorProblem SchemasNotCopied { get; } =
         Warning(
             "schemasNotCopied",

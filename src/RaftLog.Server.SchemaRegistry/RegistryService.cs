@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
@@ -35,10 +34,7 @@ internal sealed class RegistryService(
     /// <summary>The time that a lookup waits for the leader before it uses an expired cache entry.</summary>
     private static readonly TimeSpan RevalidationTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// Makes another broker clear its cache. It matches no route, and no client can send it. An older broker clears its
-    /// cache after any deletion.
-    /// </summary>
+    /// <summary>Makes another broker clear its cache. It matches no route, and no client can send it.</summary>
     private static readonly RegistryRequest CacheInvalidation = new(HttpMethods.Delete, "cache", Sender: null);
 
     private readonly Leadership _leadership = new(services.Cluster, services.Partitions);
@@ -268,7 +264,6 @@ internal sealed class RegistryService(
                 TopicId = services.Cluster.Image.TopicsByName.GetValueOrDefault(TopicNames.Schemas)?.Id,
                 RecentIds = new(services.Cluster, services.Time),
                 NowMs = services.Now.UnixMs,
-                CheckFormatLevel = services.Cluster.Image.CheckFormatLevel,
                 FollowedSource = FollowedSource,
                 HasMoved = subject =>
                     services.Cluster.Image.TryGetTopic(SubjectAccess.TopicOf(subject), out var own) && !own.IsMirrored,
@@ -281,13 +276,8 @@ internal sealed class RegistryService(
     private async Task<TopicImage?> FindTopicAsync(bool creates, CancellationToken token)
     {
         var cluster = services.Cluster;
-        if (
-            cluster.Image.FormatLevel >= ClusterFeatures.TransactionsLevel
-            && !cluster.Image.TryGetTopic(TopicNames.Schemas, out _)
-        )
+        if (!cluster.Image.TryGetTopic(TopicNames.Schemas, out _))
             await cluster.CallControllerAsync(PeerCallKind.ConfirmMetadata, default, token);
-        if (cluster.Image.CheckFormatLevel(ClusterFeatures.SchemasLevel, "The schema registry") is { } tooEarly)
-            return creates ? throw new RegistryException(RegistryError.StoreError, tooEarly) : null;
 
         if (cluster.Image.TryGetTopic(TopicNames.Schemas, out var topic) || !creates)
             return topic;

@@ -38,6 +38,9 @@ public sealed class BrokerDependencies
     /// <summary>Timing of broker sessions with the controller. Null selects the defaults.</summary>
     internal SessionOptions? Sessions { get; init; }
 
+    /// <summary>The lowest format level at which the broker serves clients.</summary>
+    internal int FormatLevelMin { get; init; } = ClusterFeatures.FormatLevelMin;
+
     /// <summary>
     /// The highest format level that the broker advertises. Upgrade tests set it to simulate a later release.
     /// </summary>
@@ -98,6 +101,7 @@ public sealed class BrokerDependencies
             Calendar,
             OpenPeerNetwork,
             Sessions,
+            FormatLevelMin,
             FormatLevelMax,
             BootId,
             OwnsProcess,

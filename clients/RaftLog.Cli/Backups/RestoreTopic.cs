@@ -63,7 +63,7 @@ internal sealed class RestoreTopic : RestoreVerb
             { "name", name },
         };
 
-        // Below format level 9, the groups' offsets are carried over through the bootstrap servers.
+        // The groups' rewinds are watched through the bootstrap servers.
         if (replaces)
             await GuessedEndpoint.RequireSameClusterAsync(run, api.Url);
 
@@ -73,6 +73,13 @@ internal sealed class RestoreTopic : RestoreVerb
         // A replacement is previewed, because it deletes a topic.
         var planned =
             run.IsDryRun || replaces ? await SendAsync(request with { DryRun = true }, describes: true) : null;
+        if (replaces && planned is { KeepsOffsets: false })
+            throw new CliException(
+                ExitCode.Conflict,
+                "Nothing was restored.",
+                "The cluster is below format level 9, where a replacement deletes the groups' offsets.",
+                "Upgrade the cluster, or use the raftlog command of its release."
+            );
         if (planned is not null && !run.IsDryRun)
             RequireAccepted(planned, replaces);
         var change = new PlannedChange(
@@ -83,31 +90,17 @@ internal sealed class RestoreTopic : RestoreVerb
         );
         await (replaces ? run.ConfirmAndApplyAtAsync(api.Url.ToString(), Kind, change) : run.ApplyAsync(Kind, change));
         if (planned is not null && run.IsDryRun)
-        {
             RequireAccepted(planned, replaces);
-            await ReadOffsetsAsync();
-        }
-
-        async Task<Level8ReplacedOffsets?> ReadOffsetsAsync() =>
-            replaces && planned is { KeepsOffsets: false }
-                ? await Level8ReplacedOffsets.ReadAsync(run, name, planned.Contents?.Partitions ?? [])
-                : null;
 
         async Task RestoreAsync()
         {
-            var offsets = await ReadOffsetsAsync();
-            var rewinds = planned is { KeepsOffsets: true }
-                ? await GroupRewinds.WatchAsync(run, partition => partition.Topic == name)
-                : null;
-            var receipt = await WarnIfUnconfirmedAsync(run, name, offsets, SendAsync(request, planned is null));
-            if (offsets is { HasCommits: true })
-                await offsets.CommitAsync(receipt.Contents?.Partitions ?? []);
-            else
-                DescribeOffsets(run, name, receipt.KeepsOffsets && (name == topic || replaces), rewinds);
+            var rewinds = replaces ? await GroupRewinds.WatchAsync(run, partition => partition.Topic == name) : null;
+            var receipt = await WarnIfUnconfirmedAsync(run, name, SendAsync(request, planned is null));
+            DescribeOffsets(run, name, name == topic || replaces, rewinds);
             await api.WaitForRestoreAsync(name);
             if (rewinds is not null)
                 await rewinds.ReportAsync(row, "restore");
-            await new RestoredGroups(api, name, offsets).ConnectAsync(receipt.ShareGroups ?? []);
+            await new RestoredGroups(api, name).ConnectAsync(receipt.ShareGroups ?? []);
             await CheckAsync(api, name, [.. accepted, .. AcceptedAs(name, receipt, accepted)]);
         }
 
@@ -144,7 +137,6 @@ internal sealed class RestoreTopic : RestoreVerb
     private static async Task<RestoreReceipt> WarnIfUnconfirmedAsync(
         Invocation run,
         string name,
-        Level8ReplacedOffsets? offsets,
         Task<RestoreReceipt> restore
     )
     {
@@ -154,10 +146,7 @@ internal sealed class RestoreTopic : RestoreVerb
         }
         catch (Exception e) when (run.IsInterrupted || e is CliException { ExitCode: ExitCode.CannotConnect })
         {
-            var remedy = offsets is { HasCommits: true }
-                ? " If it does, the groups lose their offsets: set those above with 'raftlog group seek'."
-                : "";
-            run.Terminal.WriteLines($"Warning: the restore of {name} may still take effect.{remedy}");
+            run.Terminal.WriteLines($"Warning: the restore of {name} may still take effect.");
             throw;
         }
     }

@@ -3,19 +3,14 @@ using RaftLog.Admin.Models;
 namespace RaftLog.Cli.Backups;
 
 /// <summary>Connects the groups' coordinators with a restored topic, which has a new topic id.</summary>
-internal sealed class RestoredGroups(BackupApi api, string topic, Level8ReplacedOffsets? replaced)
+internal sealed class RestoredGroups(BackupApi api, string topic)
 {
     /// <summary>Subscribes the share groups to the topic, and backs up the groups' new records.</summary>
-    /// <param name="restored">The share groups that have state in the topic.</param>
-    internal async Task ConnectAsync(IReadOnlyList<string> restored)
+    /// <param name="shareGroups">The share groups that have state in the topic.</param>
+    internal async Task ConnectAsync(IReadOnlyList<string> shareGroups)
     {
-        var shareGroups = restored.Union(replaced?.ShareGroups ?? []).ToList();
-        if (shareGroups.Count == 0 && replaced is not { HasCommits: true })
+        if (shareGroups.Count == 0)
             return;
-        if (shareGroups.Except(restored).ToList() is [_, ..] stateless)
-            api.Run.Terminal.WriteLines(
-                $"Warning: these share groups have no state in the restored topic {topic}, so their share.auto.offset.reset may skip or repeat its records: {string.Join(", ", stateless)}. Set their positions with 'raftlog group seek'."
-            );
         await SubscribeAsync(shareGroups);
 
         // The backup's offsets name the old topic id, so a restored cluster would not continue from them.
@@ -27,7 +22,7 @@ internal sealed class RestoredGroups(BackupApi api, string topic, Level8Replaced
     /// Without a subscription, a group's state holds back retention, but cannot be described or deleted. A group that
     /// was deleted is created again.
     /// </summary>
-    private async Task SubscribeAsync(List<string> shareGroups)
+    private async Task SubscribeAsync(IReadOnlyList<string> shareGroups)
     {
         foreach (var group in shareGroups)
         {

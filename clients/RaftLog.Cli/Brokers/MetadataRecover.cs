@@ -1,3 +1,4 @@
+using RaftLog.Configs;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Recovery;
 
@@ -66,6 +67,8 @@ internal sealed class MetadataRecover : Verb
         var since = copy.LastChange is { } time ? $"after {DisplayFormat.Time(time)}" : $"after index {copy.LastIndex}";
         yield return $"This copy lists {DisplayFormat.Count(copy.Image.TopicsById.Count, "topic")} and {DisplayFormat.Count(copy.Image.Brokers.Count, "broker")}. Its voters are {string.Join(", ", copy.Voters)}.";
         yield return $"Changes {since} are lost: topics, partitions, reassignments, configs, quotas, users and ACLs. Deleted users and ACLs come back. No records are deleted.";
+        if (copy.Image.FormatLevel < ClusterFeatures.FormatLevelMin)
+            yield return $"The format level rises from {copy.Image.FormatLevel} to {ClusterFeatures.FormatLevelMin}, also if cluster.holdFormatLevel is set. Releases without that level can no longer run this cluster.";
         if (unknown.Count > 0)
             yield return $"These partitions are on this disk but not in its metadata, and will not be served: {string.Join(", ", unknown)}.";
         if (copy.State == MetadataCopyState.Refilling)

@@ -55,7 +55,7 @@ internal sealed record TopicRestoreRequest(
 /// only after a member has subscribed to the topic.
 /// </param>
 /// <param name="KeepsOffsets">
-/// True if the groups' offsets follow a restored topic. False below format level 9, where its deletion removes them.
+/// True if the groups' offsets follow a restored topic. Only a cluster below format level 9 reports false.
 /// </param>
 internal sealed record RestoreReceipt(
     bool IsApplied,

@@ -63,9 +63,6 @@ internal sealed record StatusReport(
     /// <summary>The reasons against a restart, for each broker that ran the requested check.</summary>
     public IReadOnlyDictionary<int, IReadOnlyList<string>>? RestartBlockers { get; init; }
 
-    /// <summary>True if the cluster's format level has the restart lease.</summary>
-    public bool HasRestartLease { get; init; }
-
     /// <summary>Each topic's <c>min.insync.replicas</c> if it exceeds 1, if the restart check was run.</summary>
     public IReadOnlyDictionary<string, int>? InSyncMins { get; init; }
 

@@ -45,7 +45,7 @@ public sealed record BrokerImage
     /// </summary>
     public bool IsFenced { get; init; }
 
-    /// <summary>The oldest format level it can run.</summary>
+    /// <summary>The lowest format level at which it serves clients.</summary>
     public required int FormatLevelMin { get; init; }
 
     /// <summary>The newest format level it can run.</summary>

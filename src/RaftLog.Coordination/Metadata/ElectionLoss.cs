@@ -20,7 +20,7 @@ public sealed record ElectionLoss(ReplicaLog Log)
     /// <summary>The reason that the election must not run, with the next step; otherwise null.</summary>
     public string? Objection { get; init; }
 
-    /// <summary>The end of the log; null below format level 11.</summary>
+    /// <summary>The end of the log; null if its broker has not described it.</summary>
     public SurvivingLog? Tail { get; init; }
 
     /// <summary>The coordinators' decisions that the log lacks.</summary>

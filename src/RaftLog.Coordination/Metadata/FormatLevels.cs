@@ -12,15 +12,10 @@ public static class FormatLevels
 {
     /// <summary>Returns the level at which a topic, broker or group config may be set.</summary>
     public static int OfConfig(string name) =>
-        // Earlier releases know remote.storage.enable, but not its broker default.
-        name == TopicConfigs.RemoteStorageEnableDefault
-            ? TieringLevel
-            : (
-                TopicConfigs.Registry.Find(name)
-                ?? GroupConfigs.Registry.Find(name)
-                ?? BrokerConfigs.Registry.Find(name)
-            )?.FormatLevel
-                ?? FormatLevelMin;
+        (
+            TopicConfigs.Registry.Find(name) ?? GroupConfigs.Registry.Find(name) ?? BrokerConfigs.Registry.Find(name)
+        )?.FormatLevel
+        ?? FormatLevelMin;
 
     /// <summary>Returns the level at which a record may be written.</summary>
     public static int Of(MetadataRecord record) =>
@@ -28,15 +23,9 @@ public static class FormatLevels
             Of(record.Type),
             record switch
             {
-                SetMirrorRecord { Mirror.CheckpointAtMs: not null } => MirrorCheckpointLevel,
                 SetTopicConfigsRecord topic => Of(topic.Changes),
                 SetBrokerConfigsRecord broker => Of(broker.Changes),
                 SetGroupConfigsRecord group => Of(group.Changes),
-                BackupRecord { Backup.Revision.Number: > 0 } => HistoryLevel,
-                BranchesRecord branches when branches.Rows.Any(static row => row.Branch.Tail is not null) =>
-                    ReconciliationLevel,
-                SurvivorsRecord election when election.Rows.Any(static row => !row.Survivor.Markers.IsEmpty) =>
-                    ReconciliationLevel,
                 _ => FormatLevelMin,
             }
         );
@@ -51,7 +40,7 @@ public static class FormatLevels
         {
             if (record is FormatLevelRecord raised)
                 level = raised.Level;
-            if (Of(record) > Math.Max(level, FormatLevelMin))
+            if (Of(record) > level)
                 return record;
         }
 
@@ -86,24 +75,11 @@ public static class FormatLevels
             .Select(name => image.CheckFormatLevel(OfConfig(name), name))
             .FirstOrDefault(static error => error is not null);
 
-    /// <summary>Has no default, so that a new type cannot be written until it has a level.</summary>
+    /// <summary>A new type takes a number above all others, and cannot be written until it has a level here.</summary>
     internal static int Of(MetadataRecordType type) =>
         type switch
         {
-            > MetadataRecordType.None and <= MetadataRecordType.MetadataVoters => FormatLevelMin,
-            MetadataRecordType.Survivors => UncleanElectionLevel,
-            MetadataRecordType.SetScramCredential or MetadataRecordType.DeleteScramCredential => UsersLevel,
-            MetadataRecordType.AddAccessRule or MetadataRecordType.DeleteAccessRule => AclsLevel,
-            MetadataRecordType.SetQuotas => AclsLevel,
-            MetadataRecordType.SetGroupConfigs => SharesLevel,
-            MetadataRecordType.Backup => TieringLevel,
-            MetadataRecordType.ExtendLineage or MetadataRecordType.BackupRevision => HistoryLevel,
-            >= MetadataRecordType.SetMirror and <= MetadataRecordType.SetTopicMirror => MirrorLevel,
-            MetadataRecordType.Branches or MetadataRecordType.Recovery => BranchLevel,
-            MetadataRecordType.RestartLease => RestartLeaseLevel,
-            MetadataRecordType.ReplacedDirectory => ReplacedDirectoriesLevel,
-            MetadataRecordType.SchemaId => RecentSchemaIdsLevel,
-            MetadataRecordType.TopicRecovery => RecoveryTimeLevel,
+            > MetadataRecordType.None and <= MetadataRecordType.TopicRecovery => FormatLevelMin,
             _ => throw new ArgumentOutOfRangeException(nameof(type), type, "The record type has no format level."),
         };
 

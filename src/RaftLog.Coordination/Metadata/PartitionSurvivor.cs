@@ -14,7 +14,7 @@ namespace RaftLog.Coordination.Metadata;
 /// <param name="KnownEnd">The highest known log end offset of any replica; at least <paramref name="End"/>.</param>
 public sealed record PartitionSurvivor(ReplicaIdentity Replica, Term Epoch, Offset End, Offset KnownEnd)
 {
-    /// <summary>The coordinators' markers for the open transactions, by first offset. Needs format level 11.</summary>
+    /// <summary>The coordinators' markers for the open transactions, by first offset.</summary>
     public ImmutableSortedDictionary<Offset, TransactionMarker> Markers { get; init; } =
         ImmutableSortedDictionary<Offset, TransactionMarker>.Empty;
 }

@@ -103,7 +103,7 @@ public sealed class TransactionMachine
         _timers.Set(ExpiryTimer, now.UptimeMs + Settings.ExpiryCheckMs);
         foreach (var (id, stored) in _open.ToList())
         {
-            if (stored.CoordinatorBranch != BranchId && !KeepsOutcome(stored))
+            if (stored.CoordinatorBranch != BranchId && !stored.IsCompleting)
                 Abort(id, stored, TransactionEndCause.Branched, now);
             else if (stored.IsCompleting)
                 RequestMarkerWrites(id, TransactionEndCause.Inherited);
@@ -198,18 +198,6 @@ public sealed class TransactionMachine
                 static (_, waiting) => waiting.Ticket
             ),
         ];
-
-    /// <summary>
-    /// True if a transaction of another branch is completed as it was decided. On a broker of an earlier release, a
-    /// commit marker without a new epoch could end a later transaction, which an election has lost here.
-    /// </summary>
-    private bool KeepsOutcome(StoredTransaction stored) =>
-        stored.IsCompleting
-        && (
-            Metadata.FormatLevel >= ClusterFeatures.ReconciliationLevel
-            || stored.BumpedEpoch
-            || Branch?.SharedEndWith(stored.CoordinatorBranch) is null or long.MaxValue
-        );
 
     /// <summary>The state of another branch counts only until its transaction is complete.</summary>
     private bool IsValid(StoredTransaction found) => found.IsOpen || found.CoordinatorBranch == BranchId;

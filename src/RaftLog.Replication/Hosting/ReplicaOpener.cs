@@ -121,10 +121,7 @@ internal sealed class ReplicaOpener(
         RecoveryHints hints
     )
     {
-        var (state, options) = (
-            new PartitionState(services.ProducerLimits, () => services.StoresCommandSizes),
-            published.Settings.ToLogOptions()
-        );
+        var (state, options) = (new PartitionState(services.ProducerLimits), published.Settings.ToLogOptions());
         var recovered = Recover(
             published.Id,
             ReplicaFolders.Of(published.Name, published.Id),

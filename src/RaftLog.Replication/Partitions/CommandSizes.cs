@@ -15,8 +15,7 @@ namespace RaftLog.Replication.Partitions;
 /// Commands are summed in a bounded number of buckets. A bucket counts as lying wholly at its last command, so an error
 /// makes retention keep more records, never fewer. Each bucket is stored as <c>i64 index, i64 offset, i64 bytes</c>.
 /// </remarks>
-/// <param name="isStorable">Returns true once every broker can read a snapshot with the sizes.</param>
-internal sealed class CommandSizes(Func<bool> isStorable) : IStateSection
+internal sealed class CommandSizes : IStateSection
 {
     private const byte Tag = 6;
     private const int BucketsMax = 64;
@@ -45,10 +44,9 @@ internal sealed class CommandSizes(Func<bool> isStorable) : IStateSection
         if (entry.Kind != EntryKind.Command)
             return;
 
-        // A share command of version 2 is written only at the format level that has the sizes.
         if (payload is [TrimCommand.Type, ..])
             Trim(TrimCommand.Read(payload));
-        else if (payload is [ShareCommand.Type, ShareCommand.Version2, ..] || isStorable())
+        else
             Add(entry.Index, entry.BaseOffset, PartitionLog.EntryHeaderBytes + payload.Length);
     }
 

@@ -36,9 +36,6 @@ internal sealed class PartitionServices(ReplicationServices replicas)
     internal SharedBacklog Uncommitted { get; } =
         new(() => Math.Min(replicas.Options.UncommittedBytesTotalMax, replicas.Space.InFlightBytesMax));
 
-    /// <inheritdoc cref="ReplicationHost.StoresCommandSizes"/>
-    internal bool StoresCommandSizes { get; set; }
-
     internal CatchUpThrottle CatchUp { get; } = new(replicas.Options, replicas.Awake);
 
     internal PendingReports Reports { get; } = new();

@@ -30,9 +30,8 @@ internal sealed class PartitionState : IPartitionState, ITransactionalState
     /// </summary>
     private readonly IStateSection[] _sections;
 
-    internal PartitionState(ProducerLimits producerLimits, Func<bool>? storesCommandSizes = null)
+    internal PartitionState(ProducerLimits producerLimits)
     {
-        CommandSizes = new(storesCommandSizes ?? (static () => false));
         Producers = new ProducerTable(producerLimits);
         Transactions = new PartitionTransactions(Producers, producerLimits.AbortedMax);
         _sections =
@@ -61,7 +60,7 @@ internal sealed class PartitionState : IPartitionState, ITransactionalState
 
     internal ShareSection Shares { get; } = new();
 
-    internal CommandSizes CommandSizes { get; }
+    internal CommandSizes CommandSizes { get; } = new();
 
     internal MirrorSection Mirror { get; } = new();
 

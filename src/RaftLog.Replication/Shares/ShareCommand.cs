@@ -20,7 +20,7 @@ internal sealed record ShareUpdate(string GroupId, long Epoch, Offset StartOffse
 /// change   first offset - start offset | offset count | u8 status | delivery count | due time in Unix ms
 ///          in version 2 also: u8 cause | credits | length | UTF-8 reason
 /// </code>
-/// Numbers without a type are unsigned LEB128. Version 2 needs format level 7.
+/// Numbers without a type are unsigned LEB128. Version 1 is only read.
 /// </summary>
 /// <param name="IsCheckpoint">True if the command replaces the state of all groups.</param>
 /// <param name="LastEpoch">The highest state epoch that the partition has assigned.</param>
@@ -28,11 +28,8 @@ internal sealed record ShareUpdate(string GroupId, long Epoch, Offset StartOffse
 internal sealed record ShareCommand(bool IsCheckpoint, long LastEpoch, IReadOnlyList<ShareUpdate> Updates)
 {
     internal const byte Type = 3;
-    internal const byte Version2 = 2;
+    private const byte Version2 = 2;
     private const byte Version1 = 1;
-
-    /// <summary>The version to write. A command in which a range has a failure cause always has version 2.</summary>
-    internal bool UsesVersion2 { get; init; }
 
     /// <exception cref="InvalidDataException">
     /// The command is malformed, or a later version of RaftLog wrote it.
@@ -48,12 +45,9 @@ internal sealed record ShareCommand(bool IsCheckpoint, long LastEpoch, IReadOnly
         try
         {
             List<ShareUpdate> updates = [];
-            var command = new ShareCommand(reader.ReadBoolean(), ReadNumber(reader), updates)
-            {
-                UsesVersion2 = bytes[1] == Version2,
-            };
+            var command = new ShareCommand(reader.ReadBoolean(), ReadNumber(reader), updates);
             for (var left = ReadNumber(reader); left > 0; left--)
-                updates.Add(ReadUpdate(reader, command.UsesVersion2));
+                updates.Add(ReadUpdate(reader, isVersion2: bytes[1] == Version2));
             return reader.BaseStream.ReadByte() < 0 ? command : throw new FormatException("It has trailing bytes.");
         }
         catch (Exception e) when (e is IOException or FormatException)
@@ -66,11 +60,8 @@ internal sealed record ShareCommand(bool IsCheckpoint, long LastEpoch, IReadOnly
     {
         var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
-        var isVersion2 =
-            UsesVersion2
-            || Updates.Any(static update => update.Changes.Any(static change => change.Cause != FailureCause.None));
         writer.Write(Type);
-        writer.Write(isVersion2 ? Version2 : Version1);
+        writer.Write(Version2);
         writer.Write(IsCheckpoint);
         writer.Write7BitEncodedInt64(LastEpoch);
         writer.Write7BitEncodedInt64(Updates.Count);
@@ -87,8 +78,6 @@ internal sealed record ShareCommand(bool IsCheckpoint, long LastEpoch, IReadOnly
                 writer.Write((byte)change.Status);
                 writer.Write7BitEncodedInt64(change.DeliveryCount);
                 writer.Write7BitEncodedInt64(change.DeadlineMs);
-                if (!isVersion2)
-                    continue;
                 writer.Write((byte)change.Cause);
                 writer.Write7BitEncodedInt64(change.Credits);
                 writer.Write(change.Reason ?? "");

@@ -225,10 +225,7 @@ internal sealed class SharePartition
         var start = StartOffset;
         List<ShareRange> changes =
         [
-            .. _changes
-                .Where(change => change.End > start)
-                .Select(change => change.Clip(start, change.End))
-                .Select(change => Settings.StoresFailures ? change : change with { Cause = FailureCause.None }),
+            .. _changes.Where(change => change.End > start).Select(change => change.Clip(start, change.End)),
         ];
         _changes.Clear();
         return new ShareUpdate(GroupId, Epoch, start, changes);

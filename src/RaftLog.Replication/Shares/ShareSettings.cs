@@ -60,9 +60,6 @@ public sealed record ShareSettings
     /// <summary>True if the topic has opted in to <see cref="Records.DeliverAtHeader"/>.</summary>
     public bool SchedulesByHeader { get; init; }
 
-    /// <summary>True if the cluster's format level allows version 2 of <see cref="ShareCommand"/>.</summary>
-    public bool StoresFailures { get; init; }
-
     /// <summary>The sum of the delays of a record that fails every delivery.</summary>
     public long TotalBackoffMs => GroupConfigs.TotalBackoffMs(RetryBackoffMs.AsSpan(), DeliveryCountLimit);
 

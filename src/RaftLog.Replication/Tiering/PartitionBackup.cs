@@ -108,13 +108,6 @@ public sealed record PartitionBackup
     private bool HasRecordsOf(Term term, Offset until) =>
         Manifest.Catalog.Epochs.EndOf(term, EndOffset) is var (found, end) && found == term && end >= until;
 
-    /// <summary>Drops what release 0.3.0 would ignore, so that both releases restore the same log.</summary>
-    public PartitionBackup AtLevel8() =>
-        this with
-        {
-            Manifest = Manifest with { Catalog = Manifest.Catalog with { CutTransactions = [] } },
-        };
-
     /// <summary>
     /// Writes the manifest into the folder of the partition that is restored from it, with gaps in place of the lost
     /// objects. That folder is then a complete backup, and protects the objects that it lists.

@@ -38,7 +38,7 @@ internal sealed record RemoteCatalog
     /// <summary>The leader's wall clock at the last upload.</summary>
     internal long UploadedAtMs { get; init; }
 
-    /// <summary>The transactions that a restore must end. A leader of release 0.3.0 drops the list.</summary>
+    /// <summary>The transactions that a restore must end.</summary>
     internal ImmutableArray<CutTransaction> CutTransactions { get; init; } = [];
 
     /// <summary>The tiered end; zero without rows.</summary>

@@ -35,29 +35,6 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     public override MessageLayout Layout { get; }
 
-    public override string? NewSyntax =>
-        _file.Proto.Edition > Edition._2024 ? $"Edition {_file.Proto.Edition.ToString().TrimStart('_')}"
-        : HasMessageSetNumbers ? "A message set's field number"
-        : NewWellKnownImport is { } path ? $"The import of {path}"
-        : null;
-
-    private bool HasMessageSetNumbers =>
-        _file
-            .Symbols.Values.OfType<ProtoField>()
-            .Select(static each => each.Proto.Number)
-            .Concat(
-                _file.AllMessages.SelectMany(
-                    static each => each.Proto.ExtensionRange,
-                    static (_, range) => range.End - 1
-                )
-            )
-            .Any(static number => number > ProtoField.NumberMax);
-
-    private string? NewWellKnownImport =>
-        _file
-            .Proto.Dependency.Concat(_file.Proto.OptionDependency)
-            .FirstOrDefault(path => WellKnownFiles.IsNew(path) && Dependencies.All(each => each.Name != path));
-
     private IEnumerable<KeyValuePair<string, object>> AllDeclarations =>
         _file
             .VisibleFiles.Union(Dependencies.Select(static each => ((ProtobufSchema)each.Schema)._file))

@@ -21,13 +21,6 @@ internal static class WellKnownFiles
         Linked.GetValueOrDefault(path)
         ?? (SourceOf(path) is { } source ? Linked.GetOrAdd(path, ProtoLinker.Link(source, Find)) : null);
 
-    /// <summary>True for the files that release 0.2.0 lacks.</summary>
-    internal static bool IsNew(string path) =>
-        (
-            path.EndsWith("_features.proto", StringComparison.Ordinal)
-            || path.EndsWith("/variant.proto", StringComparison.Ordinal)
-        ) && Find(path) is not null;
-
     private static ProtoSource? SourceOf(string path) =>
         path switch
         {

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using RaftLog.Admin;
 using RaftLog.Admin.Models;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.PeerProtocol;
@@ -239,7 +238,7 @@ internal sealed class BackupCalls : IBackupPeers
                 Revision: _cluster.Image.Backup?.Revision.Number ?? 0,
                 Restore: ReceiptOf(report, _cluster.Image.Brokers.Count) with
                 {
-                    KeepsOffsets = _cluster.Image.FormatLevel >= ClusterFeatures.BranchLevel,
+                    KeepsOffsets = true,
                 }
             );
     }
@@ -296,8 +295,7 @@ internal sealed class BackupCalls : IBackupPeers
 
 /// <summary>
 /// The request of <see cref="PeerCallKind.Backup"/>. By default, the receiver uploads the partitions that it leads. It
-/// first checks that its store has the backup's metadata of the given time, and so is the controller's store. Release
-/// 0.2.0 knows the first five fields, and ignores the others.
+/// first checks that its store has the backup's metadata of the given time, and so is the controller's store.
 /// </summary>
 internal sealed record BackupStep(
     bool UploadsMetadata = false,

@@ -228,7 +228,6 @@ internal static class BackupResource
         calls.RequireStore();
         if (body.DryRun || backup is not { Sources.IsEmpty: false })
             return new DetachReceipt([.. backup?.Sources ?? []], 0, []);
-        RestoreResource.RequireHistories(request);
         var result = await AuditAsync(
             request,
             ApiKey.AlterConfigs,

@@ -1,7 +1,4 @@
-using Microsoft.AspNetCore.Http;
 using RaftLog.Admin.Models;
-using RaftLog.Configs;
-using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.FanOut;
@@ -41,17 +38,6 @@ internal static class RestoreResource
                 GetProgressAsync
             ),
         ];
-
-    /// <summary>A controller of an earlier release would take these requests for others.</summary>
-    internal static void RequireHistories(ApiRequest request)
-    {
-        if (request.Image.FormatLevel < ClusterFeatures.HistoryLevel)
-            throw new ApiException(
-                StatusCodes.Status409Conflict,
-                ErrorCode.UnsupportedVersion,
-                BackupDecisions.NeedsHistoryLevel(request.Image)
-            );
-    }
 
     private static Task<RestoreReceipt> RestoreClusterAsync(ApiRequest request, RestoreRequest body)
     {
@@ -117,8 +103,6 @@ internal static class RestoreResource
     ) => BackupResource.AuditAsync(request, ApiKey.CreateTopics, $"backup {request.Name}", change, () => calls.RunAsync(
                 async backup =>
                 {
-                    RequireHistories(request);
-
                     // Wait for the controller even if the caller disconnects, so that the audit log has the outcome.
                     var result = await calls.CallAsync(
                         request.Services.Cluster.Controller,

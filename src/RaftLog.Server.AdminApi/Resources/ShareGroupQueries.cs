@@ -17,9 +17,6 @@ internal static class ShareGroupQueries
     /// <summary>Returns null if the request does not name a share group.</summary>
     internal static async Task<DescribedGroup?> DescribeAsync(ApiRequest request, NodeId coordinator)
     {
-        // An older coordinator does not know the API.
-        if (request.Image.FormatLevel < ClusterFeatures.SharesLevel)
-            return null;
         var response = await request.QueryAsync<ShareGroupDescribeResponse>(
             coordinator,
             new ShareGroupDescribeRequest { GroupIds = [request.Name] },

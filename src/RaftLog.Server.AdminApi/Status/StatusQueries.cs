@@ -110,26 +110,20 @@ internal static class StatusQueries
             HeldFormatLevel = withBrokers ? HeldFormatLevel.Of(image) : null,
             Excluded = withBrokers ? cluster.ExcludedFromBalancing : null,
             InSyncMins = withBrokers && query.RestartCheck ? InSyncMinsOf(services, image) : null,
-            HasRestartLease = image.FormatLevel >= ClusterFeatures.RestartLeaseLevel,
             RestartBlockers = cluster
                 .Reports.Where(static each => each.RestartBlockers is not null)
                 .ToDictionary(static each => each.Broker, static each => each.RestartBlockers ?? []),
         };
     }
 
-    private static List<PartitionStatusReport> PartitionsOf(LiveClusterState cluster, TopicImage topic)
-    {
-        var acceptsWitnesses =
-            cluster.Image.Brokers.GetValueOrDefault(cluster.Controller ?? -1)?.FormatLevelMax
-            >= ClusterFeatures.PlannedWitnessLevel;
-        return cluster
+    private static List<PartitionStatusReport> PartitionsOf(LiveClusterState cluster, TopicImage topic) =>
+        cluster
             .PartitionsOf([topic])
             .ConvertAll(each => new PartitionStatusReport(each.Condition, each.Leader, each.View.InSync, each.IsStale)
             {
-                Witness = acceptsWitnesses ? each.Partition.Wanted.FindWitness()?.Node.Value : null,
+                Witness = each.Partition.Wanted.FindWitness()?.Node.Value,
                 IsMoving = each.Partition.HasTarget,
             });
-    }
 
     private static bool IsCompacted(ApiServices services, MetadataImage image, string topic) =>
         services

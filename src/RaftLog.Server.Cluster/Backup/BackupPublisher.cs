@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Primitives;
@@ -34,9 +33,6 @@ internal sealed class BackupPublisher(
     internal static string NewId(string clusterId, Guid random) => $"{clusterId}.{$"{random:N}"[..8]}";
 
     /// <summary>Uploads the committed metadata now, and reads it back.</summary>
-    /// <exception cref="BackupException">
-    /// The cluster cannot use the store, or has to leave its folder and cannot.
-    /// </exception>
     internal Task<PublishedBackup> PublishAsync(CancellationToken cancellationToken)
     {
         folder.EndLease();
@@ -72,7 +68,7 @@ internal sealed class BackupPublisher(
     {
         using var slot = await _slot.TakeAsync();
         await ClaimFolderAsync(await BeginAsync(cancellationToken), cancellationToken);
-        var uploaded = cluster.Image is { FormatLevel: >= ClusterFeatures.HistoryLevel, Backup.Id: var id }
+        var uploaded = cluster.Image.Backup?.Id is { } id
             ? await progress.CollectAsync(await FindProgressAsync(id), cancellationToken)
             : null;
 
@@ -86,8 +82,7 @@ internal sealed class BackupPublisher(
             uploaded
         );
         await metadata.WriteAsync(backup.Id, status.Term, status.CommitIndex, cluster.NewTopicId(), copy, readsBack);
-        if (backup.Revision.Number > 0)
-            await records.WriteAsync(backup.Revision, HistoryRecords.HistoryOf(backup.Id, image, copy.TimeMs));
+        await records.WriteAsync(backup.Revision, HistoryRecords.HistoryOf(backup.Id, image, copy.TimeMs));
         _last = new Published(copy, status.Term, _collectedAt = time.GetTimestamp());
         return new PublishedBackup(backup.Id, copy.TimeMs, backup.Revision.Number);
     }
@@ -97,11 +92,7 @@ internal sealed class BackupPublisher(
         var id = NewId(cluster.ClusterId, cluster.NewTopicId());
         if (cluster.Image.Backup is null)
             await cluster.DecideAsync(machine => BackupDecisions.Begin(machine.Image, id), cancellationToken);
-        return cluster.Image.Backup
-            ?? throw new BackupException(
-                ErrorCode.UnsupportedVersion,
-                cluster.Image.NeedsFormatLevel(ClusterFeatures.TieringLevel, "Tiered storage")
-            );
+        return cluster.Image.Backup ?? throw new MetadataUnavailableException(ErrorCode.NotController);
     }
 
     /// <summary>
@@ -112,11 +103,11 @@ internal sealed class BackupPublisher(
         var revisions = await records.ListRevisionsAsync(seen.Id);
         var isForked = BackupFolder.HasForeignRevision(seen, revisions) || await HasLaterMetadataAsync(seen.Id);
         var taker = (await folder.ReadHistoriesAsync(seen.Id)).FindTaker(seen.Id);
-        var (token, hasHistories) = (cluster.NewTopicId(), cluster.Image.FormatLevel >= ClusterFeatures.HistoryLevel);
+        var token = cluster.NewTopicId();
         if (!isForked && taker is null)
         {
             // A revision is stored before the next is committed, so that no history can pass another unnoticed.
-            if (hasHistories && (seen.Revision.Number == 0 || revisions.Contains(seen.Revision)))
+            if (seen.Revision.Number == 0 || revisions.Contains(seen.Revision))
                 await DecideAsync(image => BackupDecisions.Revise(image, seen, token));
             return;
         }
@@ -124,11 +115,6 @@ internal sealed class BackupPublisher(
         var reason = isForked
             ? $"Another history of this cluster has written to backup {seen.Id}, as after a rollback"
             : $"Backup {seen.Id} was taken over by {taker?.Id}";
-        if (!hasHistories)
-            throw new BackupException(
-                ErrorCode.UnsupportedVersion,
-                cluster.Image.NeedsFormatLevel(ClusterFeatures.HistoryLevel, $"{reason}. A new folder")
-            );
         var (id, nowMs) = (NewId(cluster.ClusterId, cluster.NewTopicId()), metadata.NowMs);
         await DecideAsync(image => BackupDecisions.Renew(image, seen, id, token, nowMs, keepsOwnership: !isForked));
         BackupLog.HistoryRenewed(storage.Logger, id, reason);

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Primitives;
@@ -136,20 +135,10 @@ internal sealed class ClusterBackup
     /// </summary>
     internal async Task<DetachState> DetachAsync(CancellationToken cancellationToken)
     {
-        await PublishHistoryAsync(cancellationToken);
+        await Publisher.PublishAsync(cancellationToken);
         await _cluster.DecideAsync(static machine => BackupDecisions.Detach(machine.Image), cancellationToken);
         return await ReleaseCopiedSourcesAsync(cancellationToken);
     }
-
-    /// <summary>On the controller, uploads the metadata before an operation that records dependencies.</summary>
-    /// <exception cref="BackupException">A broker runs a release that does not know histories.</exception>
-    internal Task<PublishedBackup> PublishHistoryAsync(CancellationToken cancellationToken) =>
-        _cluster.Image.FormatLevel >= ClusterFeatures.HistoryLevel
-            ? Publisher.PublishAsync(cancellationToken)
-            : throw new BackupException(
-                ErrorCode.UnsupportedVersion,
-                BackupDecisions.NeedsHistoryLevel(_cluster.Image)
-            );
 
     private async Task<DetachState> ReleaseCopiedSourcesAsync(CancellationToken cancellationToken)
     {
@@ -199,7 +188,7 @@ internal sealed class ClusterBackup
         {
             try
             {
-                if (_cluster.IsController && _cluster.Image.FormatLevel >= ClusterFeatures.TieringLevel)
+                if (_cluster.IsController)
                     await work().WaitAsync(stopping);
                 failures = 0;
             }

@@ -37,7 +37,7 @@ internal sealed class ClusterRestore(
     internal async Task<RestoreReport?> RunAsync(ClusterRestoreOrder order)
     {
         var (id, start) = (order.From, new RestoreStart(backup, cluster, time));
-        if ((await backup.PublishHistoryAsync(CancellationToken.None)).Id == id)
+        if ((await backup.Publisher.PublishAsync(CancellationToken.None)).Id == id)
             throw new BackupException(
                 ErrorCode.InvalidRequest,
                 $"Backup {id} is this cluster's own. To list the others: raftlog cluster backups. To restore one topic: raftlog topic restore"

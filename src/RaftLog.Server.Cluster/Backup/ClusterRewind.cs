@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Coordination.Metadata;
@@ -41,20 +40,16 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
                 static each => (each.Point.Topic.Name, each.Point.Index),
                 static each => (TopicId: each.Point.Topic.Id, each.Branch)
             );
-        var hasBranches = cluster.Image.FormatLevel >= ClusterFeatures.BranchLevel;
-        var earlier = hasBranches ? await RestorePlan.ReadOfClusterAsync(storage.Client, survey.Metadata.Image) : null;
+        var earlier = await RestorePlan.ReadOfClusterAsync(storage.Client, survey.Metadata.Image);
 
         var shards = await Concurrently.SelectAsync(
             [
                 .. from point in survey.Partitions
                 let stored = point.Backup
                 where stored is not null && point.Topic.Name == TopicNames.ConsumerOffsets
-                select (Backup: stored, point.CompleteMs),
+                select stored,
             ],
-            shard =>
-                hasBranches
-                    ? PlanShardAsync(survey.Id, shard.Backup, outputs.SafeMs, branches, earlier)
-                    : PlanLevel8ShardAsync(shard.Backup, completeMs, survey, shard.CompleteMs)
+            offsets => PlanShardAsync(survey.Id, offsets, outputs.SafeMs, branches, earlier)
         );
         Report(survey, shards);
         var rows = survey.Partitions.Select(point =>
@@ -63,7 +58,7 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
         var positions = new RestoredPositions([.. rows])
         {
             SafeMs = completeMs,
-            OffsetBatches = hasBranches ? [.. shards.SelectMany(static each => each.Batches)] : null,
+            OffsetBatches = [.. shards.SelectMany(static each => each.Batches)],
         };
         return (survey, positions);
     }
@@ -85,32 +80,6 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
         return shard;
     }
 
-    private static async Task<Shard> PlanLevel8ShardAsync(
-        PartitionBackup offsets,
-        long safeMs,
-        BackupSurvey survey,
-        long completeMs
-    )
-    {
-        var history = await Level8OffsetRewind.ReadAsync(offsets, safeMs);
-
-        // This level deletes the offsets of an excluded topic, which is no rewind.
-        var plan = Level8OffsetRewind
-            .Plan(history, ItemsOf(survey))
-            .Select(each =>
-                survey.Excluded.Any(point => point.Topic.Name == each.Change?.Topic)
-                    ? each with
-                    {
-                        Change = null,
-                    }
-                    : each
-            );
-        return new Shard(offsets.Group.Partition, history, plan)
-        {
-            Overtaken = [.. Level8OffsetRewind.FindOvertaken(survey, history, completeMs)],
-        };
-    }
-
     /// <summary>A group may have written to any partition, also of a topic that is newer than the metadata.</summary>
     private static List<(string Name, long CompleteMs)> OutputsOf(BackupSurvey survey) =>
         [
@@ -120,12 +89,6 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
                 .Select(static each => (each.Name, each.CompleteMs)),
             ("metadata", survey.Metadata.TimeMs),
         ];
-
-    private static IEnumerable<RestorePlan.Item> ItemsOf(BackupSurvey survey) =>
-        from point in survey.Partitions
-        let found = point.Backup
-        where found is not null
-        select RestorePlan.Item.Of(point, found);
 
     /// <summary>
     /// A topic that is not uploaded rewinds no group. Otherwise, it would rewind all of them to the start.
@@ -144,10 +107,6 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
         Changes.AddRange(shards.SelectMany(static each => each.Changes));
         if (shards.Any(static each => each.HasTransactions))
             Warnings.AddRange(WarningsOfOutputs(survey));
-        if (shards.SelectMany(static each => each.Overtaken).ToList() is [_, ..] groups)
-            Warnings.Add(
-                $"These groups have offsets below the first restored record, so their auto.offset.reset may skip records: {string.Join(", ", groups)}. Set those offsets with 'raftlog group seek'."
-            );
     }
 
     /// <summary>The plan for one partition of the offsets topic. It does not keep the commits in memory.</summary>
@@ -167,7 +126,5 @@ internal sealed class ClusterRewind(RemoteStorage storage, IClusterMetadata clus
         internal List<GroupRewind> Changes { get; }
 
         internal List<(int Partition, byte[] Batch)> Batches { get; }
-
-        internal List<string> Overtaken { get; init; } = [];
     }
 }

@@ -5,25 +5,20 @@ using RaftLog.Replication.Tiering;
 namespace RaftLog.Server.Cluster.Backup;
 
 /// <summary>
-/// Replaces branches and <see cref="GroupOffsetRewind"/> below format level 9. Each replica of the offsets topic runs
-/// it, so its records must stay those of release 0.3.0.
+/// Completes a stored restore plan from below format level 9, which has no <see cref="RestorePlan.OffsetBatches"/>.
+/// Other replicas may have derived their logs from that plan already, so the records must stay the same.
 /// </summary>
 internal static class Level8OffsetRewind
 {
-    private const string OtherTopicReason = "The topic was created again, and the offset belongs to another topic id.";
-
-    internal static Task<CommitHistory> ReadAsync(PartitionBackup offsets, long safeMs) =>
-        CommitHistory.ReadAsync(offsets, safeMs, static group => ShareConfigs.IsRedriveGroup(group));
-
     internal static async Task<IEnumerable<byte[]>> BuildBatchesAsync(RestorePlan plan, PartitionBackup offsets)
     {
-        var history = await ReadAsync(offsets, plan.SafeMs);
-        return history.BuildBatches(
-            Plan(history, plan.Partitions).Select(static each => each.Record).OfType<OffsetRecord>()
+        var history = await CommitHistory.ReadAsync(offsets, plan.SafeMs, static group =>
+            ShareConfigs.IsRedriveGroup(group)
         );
+        return history.BuildBatches(Plan(history, plan.Partitions));
     }
 
-    internal static IEnumerable<OffsetRewind> Plan(CommitHistory history, IEnumerable<RestorePlan.Item> items)
+    private static IEnumerable<OffsetRecord> Plan(CommitHistory history, IEnumerable<RestorePlan.Item> items)
     {
         var partitions = items.ToDictionary(static item => (item.Topic, item.Group.Partition));
         foreach (var (record, committed, safe) in history.ListOffsets())
@@ -35,7 +30,7 @@ internal static class Level8OffsetRewind
             // The coordinator would delete this offset, and auto.offset.reset could then skip the restored records.
             if (partition?.Group.TopicId is { } id && committed.TopicId != Guid.Empty && committed.TopicId != id)
             {
-                yield return Move(record, committed with { TopicId = id }, start, OtherTopicReason);
+                yield return Move(record, committed with { TopicId = id }, start);
                 continue;
             }
 
@@ -52,36 +47,13 @@ internal static class Level8OffsetRewind
                 continue;
 
             // An offset below the log start would leave the position to auto.offset.reset too.
-            var position = Math.Min(Math.Max(wanted, start), committed.Position);
-            var reason =
-                position > wanted
-                    ? $"The output of offsets {wanted} to {position - 1} may be missing, but they were trimmed, and cannot be processed again."
-                : ShareConfigs.IsRedriveGroup(group) ? "The records of its last redrive may be missing."
-                : position == processed ? "The output of its last transactions may be missing."
-                : "The later records are not in the backup.";
-            yield return Move(record, committed, position, reason);
+            yield return Move(record, committed, Math.Min(Math.Max(wanted, start), committed.Position));
         }
     }
 
-    /// <summary>
-    /// Finds the groups whose offsets lie below the log start of a partition that was uploaded after the offsets. In
-    /// the lost cluster, such a group may have been past the deleted records.
-    /// </summary>
-    internal static IEnumerable<string> FindOvertaken(BackupSurvey survey, CommitHistory history, long completeMs) =>
-        (
-            from offset in history.ListOffsets()
-            let record = offset.Record
-            join point in survey.Partitions on (record.Topic, record.Partition) equals (point.Topic.Name, point.Index)
-            where offset.Last.Position < point.Backup?.StartOffset.Value && point.Backup?.TimeMs > completeMs
-            select $"{record.GroupId} in {record.Topic}"
-        ).Distinct();
-
-    private static OffsetRewind Move(OffsetRecord record, CommittedOffset committed, long position, string reason) =>
-        new(
-            new GroupRewind(record.GroupId, record.Topic, record.Partition, committed.Position, position, reason),
-            record with
-            {
-                Committed = committed with { Position = position, LeaderEpoch = -1, Metadata = "" },
-            }
-        );
+    private static OffsetRecord Move(OffsetRecord record, CommittedOffset committed, long position) =>
+        record with
+        {
+            Committed = committed with { Position = position, LeaderEpoch = -1, Metadata = "" },
+        };
 }

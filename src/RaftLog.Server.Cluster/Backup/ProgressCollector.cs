@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Primitives;
 
 namespace RaftLog.Server.Cluster.Backup;
@@ -11,11 +10,11 @@ internal sealed class ProgressCollector(
     TimeProvider time
 )
 {
-    /// <summary>Returns the responses of the brokers that respond. Earlier releases do not know the call.</summary>
+    /// <summary>Returns the responses of the brokers that respond.</summary>
     internal async Task<List<BrokerProgress>> AskAsync(CancellationToken cancellationToken)
     {
         var image = cluster.Image;
-        if (peers() is not { } calls || image.FormatLevel < ClusterFeatures.HistoryLevel)
+        if (peers() is not { } calls)
             return [];
         var responses = await Task.WhenAll(
             image

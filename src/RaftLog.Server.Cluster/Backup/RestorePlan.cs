@@ -12,8 +12,8 @@ namespace RaftLog.Server.Cluster.Backup;
 internal sealed record RestorePlan(IReadOnlyList<RestorePlan.Item> Partitions, string BackupId, long SafeMs)
 {
     /// <summary>
-    /// The batches that rewind groups, each with its partition of the offsets topic. Null below format level 9, where
-    /// the replicas derive them from <see cref="SafeMs"/>.
+    /// The batches that rewind groups, each with its partition of the offsets topic. Null in a plan from below
+    /// format level 9 (<see cref="Level8OffsetRewind"/>).
     /// </summary>
     internal IReadOnlyList<(int Partition, byte[] Batch)>? OffsetBatches { get; init; }
 

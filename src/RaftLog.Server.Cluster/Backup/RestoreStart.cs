@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using RaftLog.Admin.Planning;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Primitives;
@@ -163,8 +162,7 @@ internal sealed class RestoreStart(ClusterBackup backup, IClusterMetadata cluste
             BitConverter.ToInt64(cluster.NewTopicId().ToByteArray()) & NonceMask
         );
         var items = await Concurrently.SelectAsync(survey.Partitions, async point =>
-            (cluster.Image.FormatLevel < ClusterFeatures.BranchLevel ? point.Backup?.AtLevel8() : point.Backup)
-                is { } source
+            point.Backup is { } source
                 ? RestorePlan.Item.Of(point, await source.CopyToAsync(ownId, topics[point.Topic.Id].Id, nowMs, nonce))
                 : null
         );

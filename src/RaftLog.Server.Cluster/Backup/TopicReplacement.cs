@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Protocol;
@@ -88,7 +87,7 @@ internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cl
     }
 
     internal string[] WarnOfQuarantine(List<int> notUploaded) =>
-        notUploaded.Count > 0 && cluster.Image.FormatLevel >= ClusterFeatures.ReconciliationLevel
+        notUploaded.Count > 0
             ?
             [
                 $"The backup may lack records of the existing {string.Join(", ", notUploaded.Select(index => $"{existing.Name}-{index}"))}. Those logs move to the brokers' quarantine folders, which may then have the only copy: read them with 'raftlog broker storage dump'. Stop their producers first.",
@@ -102,14 +101,6 @@ internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cl
         IReadOnlyList<PartitionUpload> incomplete
     )
     {
-        if (cluster.Image.FormatLevel < ClusterFeatures.BranchLevel)
-            return existing.Id == points[0].Topic.Id
-                ? []
-                :
-                [
-                    $"The existing topic {existing.Name} has another id than the topic in the backup. The offsets of its groups may refer to other records, and skip restored ones. Check them, and set them with 'raftlog group seek'.",
-                ];
-
         // A leader reports the end of its uploads, which is the end of its log only if they are complete.
         var ends = (await backup.Progress.ReadLeadersAsync())
             .ExceptBy(incomplete.Select(static each => each.Partition), static each => each.Partition)
@@ -138,7 +129,7 @@ internal sealed class TopicReplacement(ClusterBackup backup, IClusterMetadata cl
 
     private async Task<string[]> WarnOfTransactionsAsync(List<SurvivingLog> logs)
     {
-        if (backup.Transactions is null || cluster.Image.FormatLevel < ClusterFeatures.ReconciliationLevel)
+        if (backup.Transactions is null)
             return [];
         var found = await backup.Transactions.AskAsync(new(logs, ProducerIds: [], IsReadOnly: true));
         string?[] warnings =

@@ -48,7 +48,7 @@ internal sealed class TopicRestore(ClusterBackup backup, IClusterMetadata cluste
                 ErrorCode.InvalidTopicException,
                 "An internal topic can be restored only with its cluster."
             );
-        var isOwn = (await backup.PublishHistoryAsync(CancellationToken.None)).Id == order.From;
+        var isOwn = (await backup.Publisher.PublishAsync(CancellationToken.None)).Id == order.From;
         var existing = cluster.Image.TopicsByName.GetValueOrDefault(order.NewName);
         if (existing is not null && !order.Replaces)
             throw new BackupException(

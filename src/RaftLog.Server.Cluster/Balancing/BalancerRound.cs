@@ -1,6 +1,5 @@
 using RaftLog.Admin.Planning;
 using RaftLog.Admin.Status;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 
 namespace RaftLog.Server.Cluster.Balancing;
@@ -68,8 +67,6 @@ internal sealed class BalancerRound(
             ReplicasMax = load?.ReplicasMax ?? 0,
         };
 
-    private bool MaySpreadVoters => image.FormatLevel >= ClusterFeatures.VoterSpreadLevel;
-
     internal (BalancerStatus Status, List<PlannedReassignment> Reassignments) Plan()
     {
         // A standalone broker reports no leaders, so its partitions would seem to be offline.
@@ -99,7 +96,7 @@ internal sealed class BalancerRound(
         );
         if (image.MetadataVoters.Intersect(Lost) is [var lost, ..])
             return voters.PickSuccessor(image.MetadataVoters.Except(Lost)) is { } successor ? (lost, successor) : null;
-        return MaySpreadVoters && FindBrokerObstacle() is null && image.MetadataVoters.All(image.Brokers.ContainsKey)
+        return FindBrokerObstacle() is null && image.MetadataVoters.All(image.Brokers.ContainsKey)
             ? voters.FindImprovement(image.MetadataVoters)
             : null;
     }
@@ -157,7 +154,7 @@ internal sealed class BalancerRound(
         )
             return absent.IsFenced
                 ? $"Broker {absent.Id} is down. Its replicas are recreated if it stays down past the timeout."
-                : $"Broker {absent.Id} did not report its load. It may be overloaded, or run an earlier release.";
+                : $"Broker {absent.Id} did not report its load. It may be overloaded.";
         return FindUnstableBroker();
     }
 
@@ -222,12 +219,7 @@ internal sealed class BalancerRound(
         if (RackRisk.Find(image) is [{ IsAvoidable: true } risk, ..])
             return Idle(
                 BalancerStatus.Constrained,
-                risk.Partitions.Count == 0 && !MaySpreadVoters
-                    ? image.NeedsFormatLevel(
-                        ClusterFeatures.VoterSpreadLevel,
-                        "Spreading the metadata voters over racks"
-                    )
-                    : $"Rack {risk.Rack} has too many votes of some partitions, but disk space or memory allow no reassignment. See: raftlog cluster health"
+                $"Rack {risk.Rack} has too many votes of some partitions, but disk space or memory allow no reassignment. See: raftlog cluster health"
             );
         return placement.CountSpread > 1
                 ? Idle(

@@ -11,7 +11,7 @@ namespace RaftLog.Server.Cluster.Balancing;
 /// <code>
 /// room bytes : int64 | replicas max : int32 | count : int32
 /// count x { topic id : uuid | partition : int32 | bytes : int64 }
-/// uptime in ms : int64, which release 0.2.0 omits
+/// uptime in ms : int64
 /// </code>
 /// </remarks>
 /// <param name="RoomBytes">The disk space that new replicas may take.</param>
@@ -19,8 +19,8 @@ namespace RaftLog.Server.Cluster.Balancing;
 /// <param name="Sizes">The size of each local replica.</param>
 internal sealed record BrokerLoad(long RoomBytes, int ReplicasMax, IReadOnlyDictionary<RaftGroupId, long> Sizes)
 {
-    /// <summary>The time since the broker's process started; null if the broker does not report it.</summary>
-    internal TimeSpan? Uptime { get; init; }
+    /// <summary>The time since the broker's process started.</summary>
+    internal TimeSpan Uptime { get; init; }
 
     internal static BrokerLoad Of(ReplicationHost host, int? replicasMax) =>
         new(
@@ -38,10 +38,7 @@ internal sealed record BrokerLoad(long RoomBytes, int ReplicasMax, IReadOnlyDict
         Dictionary<RaftGroupId, long> sizes = [];
         for (var left = reader.ReadInt32(); left > 0; left--)
             sizes[new(reader.ReadUuid(), reader.ReadInt32())] = reader.ReadInt64();
-        return new(room, replicasMax, sizes)
-        {
-            Uptime = reader.Remaining > 0 ? TimeSpan.FromMilliseconds(reader.ReadInt64()) : null,
-        };
+        return new(room, replicasMax, sizes) { Uptime = TimeSpan.FromMilliseconds(reader.ReadInt64()) };
     }
 
     internal ReadOnlyMemory<byte> Encode()
@@ -58,8 +55,7 @@ internal sealed record BrokerLoad(long RoomBytes, int ReplicasMax, IReadOnlyDict
             writer.WriteInt64(size);
         }
 
-        if (Uptime is { } uptime)
-            writer.WriteInt64((long)uptime.TotalMilliseconds);
+        writer.WriteInt64((long)Uptime.TotalMilliseconds);
         writer.Complete();
         return output.WrittenMemory;
     }

@@ -18,6 +18,7 @@ namespace RaftLog.Server.Cluster.Controller;
 internal sealed class BrokerRegistration(
     PeerIdentity self,
     ControllerCalls calls,
+    OfflineUpgrade upgrade,
     Func<LogIndex> applied,
     PeerDirectory? peers,
     SessionOptions options,
@@ -57,10 +58,10 @@ internal sealed class BrokerRegistration(
     internal Task<BrokerStartException> Rejected => _rejected.Task;
 
     /// <summary>
-    /// Registers the broker. Waits indefinitely for a controller. If another process is registered with the same broker
-    /// id, waits a limited time for that process's session to expire. That wait starts again with each election,
-    /// which renews every session. The controller then responds with NOT_CONTROLLER until that process sends a
-    /// heartbeat or is fenced.
+    /// Registers the broker. Waits indefinitely for a controller, and for an offline upgrade. If another process is
+    /// registered with the same broker id, waits a limited time for that process's session to expire. That wait starts
+    /// again with each election, which renews every session. The controller then responds with NOT_CONTROLLER until
+    /// that process sends a heartbeat or is fenced.
     /// </summary>
     /// <exception cref="BrokerStartException">The cluster rejects this broker.</exception>
     internal async Task RegisterAsync(BrokerImage broker, CancellationToken cancellationToken)
@@ -69,9 +70,17 @@ internal sealed class BrokerRegistration(
         var (rejectedBy, rejectedSince) = (NodeId.None, 0L);
         while (true)
         {
+            upgrade.RejectOlderBrokers();
             var (result, controller) = await TryRegisterAsync(cancellationToken);
             if (result.Succeeded)
                 return;
+            if (result.Error == UpgradeConsents.Pending)
+            {
+                if (!await upgrade.ConsentAsync(result, options.RequestTimeout, cancellationToken))
+                    await Task.Delay(options.RetryInterval, time, cancellationToken);
+                continue;
+            }
+
             if (result.Error is not (ErrorCode.DuplicateBrokerRegistration or ErrorCode.NotController))
                 throw RejectionError(result);
             if (result.Error == ErrorCode.NotController || controller.IsNone || controller != rejectedBy)
@@ -176,7 +185,10 @@ internal sealed class BrokerRegistration(
         }
         catch (MetadataUnavailableException e)
         {
-            ControllerLog.NoController(logger, e.Error);
+            if (upgrade.IsExpected)
+                ControllerLog.UpgradeAwaitsController(logger, e.Error);
+            else
+                ControllerLog.NoController(logger, e.Error);
             return (new MetadataResult(ErrorCode.NotController, e.Message), NodeId.None);
         }
     }
@@ -198,6 +210,7 @@ internal sealed class BrokerRegistration(
             result.Error == ErrorCode.DuplicateBrokerRegistration
                 ? $"Broker {self.Node} is already running elsewhere: {result.Message} Give this broker another node.id, or stop the other one."
                 : $"The controller rejected this broker's registration: {result.Message ?? result.Error.ToString()}"
+                    + (result.Error == ErrorCode.UnsupportedVersion && upgrade.IsExpected ? $" {upgrade.Remedy}" : "")
         );
 }
 

@@ -44,7 +44,7 @@ internal sealed class ControllerCalls(
     internal required Func<NodeId, CancellationToken, Task<bool>> MayRegisterWith { get; init; }
 
     /// <summary>Registers the handlers that let other brokers find the controller.</summary>
-    internal void Register(MetadataState metadata)
+    internal void Register(MetadataState metadata, UpgradeConsents upgrade)
     {
         dispatcher.Register(PeerCallKind.FindController, (_, _, _) =>
             ValueTask.FromResult(Envelope(metadata, ErrorCode.None, default))
@@ -52,10 +52,10 @@ internal sealed class ControllerCalls(
         dispatcher.Register(PeerCallKind.ListBrokers, (_, _, _) =>
             ValueTask.FromResult(RegisteredBrokersCodec.Encode(metadata.LoggedBrokers))
         );
-        dispatcher.ControllerEnvelope = call =>
+        dispatcher.ControllerEnvelope = (kind, call) =>
             async (from, request, cancellationToken) =>
             {
-                if (!group.Status.CanServe)
+                if (!group.Status.CanServe || !upgrade.Admits(kind, from))
                     return Envelope(metadata, ErrorCode.NotController, default);
                 try
                 {
@@ -184,7 +184,7 @@ internal sealed class ControllerCalls(
         }
         catch (Exception e) when (e is PeerCallException or MetadataFormatException)
         {
-            // The peer is down or runs an earlier release. Another peer may have the list.
+            // The peer is down or still starting. Another peer may have the list.
         }
     }
 

@@ -64,6 +64,27 @@ internal static partial class ControllerLog
     internal static partial void FormatLevelRaised(ILogger logger, int level);
 
     [LoggerMessage(
+        4042,
+        LogLevel.Warning,
+        "Offline upgrade to format level {Level} is waiting for {Brokers}, and no client is served meanwhile. Start every broker with this release, and without cluster.holdFormatLevel. If a broker cannot start, list its id in cluster.upgradeWithout on another broker"
+    )]
+    internal static partial void UpgradeAwaitsBrokers(ILogger logger, int level, string brokers);
+
+    [LoggerMessage(
+        4043,
+        LogLevel.Warning,
+        "Offline upgrade is waiting for a controller ({Error}), and no client is served meanwhile. Start every broker with this release, and without cluster.holdFormatLevel: see docs/operating/upgrading.md"
+    )]
+    internal static partial void UpgradeAwaitsController(ILogger logger, ErrorCode error);
+
+    [LoggerMessage(
+        4044,
+        LogLevel.Information,
+        "Offline upgrade raised the format level from {Before} to {Level}{Without}. Releases that do not support it are now rejected"
+    )]
+    internal static partial void UpgradedOffline(ILogger logger, int before, int level, string without);
+
+    [LoggerMessage(
         4028,
         LogLevel.Error,
         "The controller rejected a request after an unexpected exception. This is a bug in RaftLog: please report it"

@@ -73,7 +73,7 @@ internal static class ResultCodec
 
 /// <summary>
 /// A broker heartbeat. Wire format: node uuid · incarnation uuid · applied int64 · state int8 · clock int64, ms since
-/// the Unix epoch · holds format level int8. Earlier releases neither write nor read the last two fields.
+/// the Unix epoch · holds format level int8.
 /// </summary>
 /// <param name="NodeUuid">The id of the broker's data directory.</param>
 /// <param name="Incarnation">The id of the broker's process.</param>
@@ -86,10 +86,10 @@ internal readonly record struct BrokerHeartbeatMessage(
     bool IsStopping
 )
 {
-    /// <summary>The broker's wall-clock time; null from earlier releases.</summary>
-    internal DateTimeOffset? Clock { get; init; }
+    /// <summary>The broker's wall-clock time.</summary>
+    internal DateTimeOffset Clock { get; init; }
 
-    /// <summary>True if the broker has <c>cluster.holdFormatLevel</c> set. Sent only together with a clock.</summary>
+    /// <summary>True if the broker has <c>cluster.holdFormatLevel</c> set.</summary>
     internal bool HoldsFormatLevel { get; init; }
 
     internal ReadOnlyMemory<byte> Encode()
@@ -100,12 +100,8 @@ internal readonly record struct BrokerHeartbeatMessage(
         writer.WriteUuid(Incarnation);
         writer.WriteInt64(Applied.Value);
         writer.WriteBoolean(IsStopping);
-        if (Clock is { } clock)
-        {
-            writer.WriteInt64(clock.ToUnixTimeMilliseconds());
-            writer.WriteBoolean(HoldsFormatLevel);
-        }
-
+        writer.WriteInt64(Clock.ToUnixTimeMilliseconds());
+        writer.WriteBoolean(HoldsFormatLevel);
         writer.Complete();
         return output.WrittenMemory;
     }
@@ -113,19 +109,16 @@ internal readonly record struct BrokerHeartbeatMessage(
     internal static BrokerHeartbeatMessage Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new KafkaReader(bytes);
-        var heartbeat = new BrokerHeartbeatMessage(
+        return new BrokerHeartbeatMessage(
             reader.ReadUuid(),
             reader.ReadUuid(),
             new LogIndex(reader.ReadInt64()),
             reader.ReadBoolean()
-        );
-        return reader.Remaining == 0
-            ? heartbeat
-            : heartbeat with
-            {
-                Clock = ClockOf(reader.ReadInt64()),
-                HoldsFormatLevel = reader.Remaining > 0 && reader.ReadBoolean(),
-            };
+        )
+        {
+            Clock = ClockOf(reader.ReadInt64()),
+            HoldsFormatLevel = reader.ReadBoolean(),
+        };
     }
 
     /// <summary>Clamps out-of-range times, so that even a wildly wrong clock is reported as skew.</summary>
@@ -266,6 +259,30 @@ internal static class TopicIdsCodec
         for (var left = MessageCount.Read(ref reader, itemBytesMin: 16); left > 0; left--)
             ids.Add(reader.ReadUuid());
         return ids.ToImmutable();
+    }
+}
+
+/// <summary>Encodes broker ids. Wire format: count, then one int32 per broker.</summary>
+internal static class BrokerIdsCodec
+{
+    internal static ReadOnlyMemory<byte> Encode(IReadOnlyCollection<int> ids)
+    {
+        var output = new ArrayBufferWriter<byte>(16);
+        var writer = new KafkaWriter(output);
+        writer.WriteCount(ids.Count, flexible: true);
+        foreach (var id in ids)
+            writer.WriteInt32(id);
+        writer.Complete();
+        return output.WrittenMemory;
+    }
+
+    internal static int[] Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new KafkaReader(bytes);
+        var ids = new int[MessageCount.Read(ref reader, sizeof(int))];
+        foreach (ref var id in ids.AsSpan())
+            id = reader.ReadInt32();
+        return ids;
     }
 }
 

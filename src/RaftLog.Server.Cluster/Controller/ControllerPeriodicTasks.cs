@@ -23,6 +23,7 @@ internal sealed class ControllerPeriodicTasks(
     MetadataState state,
     StateMachineReplica group,
     MetadataDecider decider,
+    UpgradeConsents upgrade,
     BrokerSessions sessions,
     RestartLeaseKeeper restartLease,
     TimeProvider time,
@@ -49,7 +50,7 @@ internal sealed class ControllerPeriodicTasks(
     internal async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var status = group.Status;
-        if (!status.CanServe)
+        if (!status.CanServe || upgrade.IsPending)
             return;
         sessions.BeginTerm(status.Term, status.CommitIndex);
         var image = state.Committed;

@@ -25,6 +25,7 @@ internal sealed class ControllerRpcHandler(
     MetadataState state,
     StateMachineReplica group,
     MetadataDecider decider,
+    UpgradeConsents upgrade,
     BrokerSessions? sessions,
     BrokerClocks clocks,
     ImmutableSortedSet<int> voters,
@@ -116,6 +117,8 @@ internal sealed class ControllerRpcHandler(
             return ResultCodec.Encode(
                 new MetadataResult(ErrorCode.InvalidRegistration, $"Broker {from.Node} cannot register as {broker.Id}.")
             );
+        if (upgrade.IsPending)
+            return ResultCodec.Encode(upgrade.Postpone(broker, incarnation));
         if (state.Committed.FormatLevel == 0)
         {
             var wasFormed = false;
@@ -214,8 +217,7 @@ internal sealed class ControllerRpcHandler(
         var isKnown = state.Committed.TryGetBroker(from.Node, out var broker) && broker.NodeUuid == heartbeat.NodeUuid;
         if (!isKnown || sessions is null || !sessions.RecordHeartbeat(from.Node, heartbeat))
             return new[] { (byte)BrokerHeartbeatStatus.Unknown };
-        if (heartbeat.Clock is { } clock)
-            clocks.RecordClock(from.Node, clock);
+        clocks.RecordClock(from.Node, heartbeat.Clock);
         await RaiseFormatLevelAsync(cancellationToken);
         if (sessions.PendingFenceChange(broker!) is { } isFenced)
         {

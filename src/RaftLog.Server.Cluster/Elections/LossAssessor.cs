@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
@@ -49,8 +48,6 @@ internal sealed class LossAssessor(
                 Objection = backup is null ? null : await backup.FindObjectionAsync(log),
             })
         ).ToDictionary(static each => each.Log.Group);
-        if (image.FormatLevel < ClusterFeatures.ReconciliationLevel)
-            return losses.ToImmutableDictionary();
 
         var tails = await DescribeAsync(survivors.Where(log => losses[log.Group].Objection is null));
         var transactional = tails.FindAll(static each =>

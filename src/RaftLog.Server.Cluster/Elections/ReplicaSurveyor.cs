@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
@@ -32,9 +31,6 @@ internal sealed class ReplicaSurveyor(
     TimeProvider time
 )
 {
-    /// <summary>A broker that supports this format level describes no replicas before it has opened them.</summary>
-    private const int RejectsWhileStartingLevel = 8;
-
     /// <summary>
     /// The timeout for asking brokers to describe their replicas. A live broker responds within milliseconds unless it
     /// must open a log first.
@@ -65,10 +61,6 @@ internal sealed class ReplicaSurveyor(
         var responses = await Task.WhenAll(
             image.Brokers.Values.Select(async broker =>
             {
-                // Older releases do not support DescribeReplicas. The controller's decision returns the error for that
-                // case.
-                if (image.FormatLevel < ClusterFeatures.UncleanElectionLevel && broker.Id != cluster.SelfId)
-                    return (Broker: broker, Logs: []);
                 List<RaftGroupId> groups =
                 [
                     .. partitions.Where(row => row.Partition.HasReplicaOn(broker.Id)).Select(static row => row.Group),
@@ -114,12 +106,7 @@ internal sealed class ReplicaSurveyor(
                 ReplicaLogsCodec.EncodeRequest(groups),
                 limit.Token
             );
-
-            // A starting broker of an earlier release describes its unopened replicas as missing or corrupt. It stays
-            // fenced until it has opened them.
-            return broker is { IsFenced: true, FormatLevelMax: < RejectsWhileStartingLevel }
-                ? null
-                : ReplicaLogsCodec.DecodeResponse(broker.Id, response);
+            return ReplicaLogsCodec.DecodeResponse(broker.Id, response);
         }
         catch (Exception e) when (e is PeerCallException or OperationCanceledException or InvalidDataException)
         {

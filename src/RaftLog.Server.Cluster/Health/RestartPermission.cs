@@ -1,5 +1,4 @@
 using System.Text;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Server.Cluster.Controller;
@@ -45,8 +44,7 @@ internal sealed class RestartPermission(BrokerNode node, ClusterMember member, I
     {
         // The first check keeps a broker that cannot stop from blocking the others.
         var reasons = await CheckAsync(handshakesMaxAge: TimeSpan.Zero);
-        var hasLeases = !node.IsStandalone && member.Metadata.Image.FormatLevel >= ClusterFeatures.RestartLeaseLevel;
-        if (reasons.Count > 0 || !hasLeases || IsIsolated)
+        if (reasons.Count > 0 || node.IsStandalone || IsIsolated)
             return reasons;
         if (await RequestLeaseAsync(cancellationToken) is { } refusal)
             return [refusal];
@@ -87,14 +85,12 @@ internal sealed class RestartPermission(BrokerNode node, ClusterMember member, I
     }
 
     private Task<string?> ReadinessProblemAsync(BrokerImage peer) =>
-        peer.FormatLevelMax < ClusterFeatures.RestartLeaseLevel
-            ? Task.FromResult<string?>(null)
-            : QueryAsync(peer, async timeout =>
-                await node.PeerCalls.CallAsync(peer.Id, (byte)PeerCallKind.DescribeReadiness, default, timeout)
-                    is { IsEmpty: false } reason
-                    ? $"broker {peer.Id} is not ready: {Encoding.UTF8.GetString(reason.Span)}"
-                    : null
-            );
+        QueryAsync(peer, async timeout =>
+            await node.PeerCalls.CallAsync(peer.Id, (byte)PeerCallKind.DescribeReadiness, default, timeout)
+                is { IsEmpty: false } reason
+                ? $"broker {peer.Id} is not ready: {Encoding.UTF8.GetString(reason.Span)}"
+                : null
+        );
 
     private Task<string?[]> HandshakeProblemsAsync(TimeSpan maxAge)
     {

@@ -24,7 +24,7 @@ internal sealed class LagReader(NodeId selfId, LeaderOffsetFetcher offsets, Loca
     private const int RequestRowBytes = 28;
     private const int ResponseRowBytes = 17;
 
-    /// <summary>A leader of an earlier release reports no start, so its deleted records still count.</summary>
+    /// <summary>If a leader does not report its start, its deleted records still count.</summary>
     internal async Task<IReadOnlyDictionary<TopicPartition, LogRange>> FindLogsAsync(
         IReadOnlyCollection<TopicPartition> partitions,
         CancellationToken cancellationToken
@@ -151,7 +151,7 @@ internal sealed class LagReader(NodeId selfId, LeaderOffsetFetcher offsets, Loca
         }
         catch (Exception e) when (e is PeerCallException or OperationCanceledException)
         {
-            // The broker is down, too slow, or of an earlier release.
+            // The broker is down or too slow.
             return [];
         }
     }

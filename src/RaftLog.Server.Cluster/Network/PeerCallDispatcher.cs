@@ -36,7 +36,7 @@ internal sealed class PeerCallDispatcher : IPeerCallHandler
     /// <summary>
     /// Wraps controller responses in their envelope. Set once, before the first controller call is accepted.
     /// </summary>
-    internal Func<PeerCall, PeerCall> ControllerEnvelope { get; set; } = static call => call;
+    internal Func<PeerCallKind, PeerCall, PeerCall> ControllerEnvelope { get; set; } = static (_, call) => call;
 
     /// <summary>The error of a broker that is still starting, or whose release lacks the call.</summary>
     internal static PeerCallException NotServed(PeerCallKind kind) =>
@@ -64,7 +64,7 @@ internal sealed class PeerCallDispatcher : IPeerCallHandler
     {
         if (Volatile.Read(ref _entries[kind]) is not { } entry)
             throw NotServed((PeerCallKind)kind);
-        var call = entry.NeedsController ? ControllerEnvelope(entry.Call) : entry.Call;
+        var call = entry.NeedsController ? ControllerEnvelope((PeerCallKind)kind, entry.Call) : entry.Call;
         return call(from, request, cancellationToken);
     }
 

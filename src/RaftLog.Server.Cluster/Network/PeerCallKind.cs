@@ -3,8 +3,8 @@ namespace RaftLog.Server.Cluster.Network;
 /// <summary>The kinds of inter-broker RPC. The numbers are part of the wire format and are never reused.</summary>
 /// <remarks>
 /// A kind's request and response formats never change, because two releases interoperate during an upgrade. A new
-/// format needs a new kind, and the old kind stays supported. Brokers send the new kind only once the format level
-/// guarantees that every broker supports it.
+/// format needs a new kind, and the old kind stays for as long as the previous release sends it. Brokers send the new
+/// kind only once the format level guarantees that every broker supports it.
 /// </remarks>
 internal enum PeerCallKind : byte
 {
@@ -17,32 +17,19 @@ internal enum PeerCallKind : byte
     /// <summary>Returns the metadata leader known to the receiver.</summary>
     FindController = 2,
 
-    /// <summary>
-    /// Stores the generation of the caller's data directory on the receiver. Earlier releases reject this call, which
-    /// is harmless.
-    /// </summary>
+    /// <summary>Stores the generation of the caller's data directory on the receiver.</summary>
     RememberAge = 3,
 
-    /// <summary>
-    /// Returns the registered brokers known to the receiver, with their addresses. Earlier releases reject this call,
-    /// which is harmless.
-    /// </summary>
+    /// <summary>Returns the registered brokers known to the receiver, with their addresses.</summary>
     ListBrokers = 4,
 
-    /// <summary>
-    /// Exchanges metadata terms, to detect a metadata recovery (ADR 0030). Earlier releases reject this call.
-    /// </summary>
+    /// <summary>Exchanges metadata terms, to detect a metadata recovery (ADR 0030).</summary>
     CompareMetadataHistory = 5,
 
-    /// <summary>
-    /// Returns the receiver's origin and lineage (ADR 0008). Earlier releases reject this call, which is harmless.
-    /// </summary>
+    /// <summary>Returns the receiver's origin and lineage (ADR 0008).</summary>
     DescribeHistory = 6,
 
-    /// <summary>
-    /// Returns the reason that the receiver is not ready, as UTF-8; empty if it is ready. The receiver must support
-    /// <see cref="Configs.ClusterFeatures.RestartLeaseLevel"/>.
-    /// </summary>
+    /// <summary>Returns the reason that the receiver is not ready, as UTF-8; empty if it is ready.</summary>
     DescribeReadiness = 7,
 
     /// <summary>To the controller: register a broker.</summary>
@@ -66,20 +53,19 @@ internal enum PeerCallKind : byte
     /// <summary>To the controller: leaders report their partitions' leadership, ISR and membership.</summary>
     ReportPartitions = 22,
 
-    /// <summary>
-    /// To the controller: confirm with a quorum that its metadata is current. Requires
-    /// <see cref="Configs.ClusterFeatures.TransactionsLevel"/>.
-    /// </summary>
+    /// <summary>To the controller: confirm with a quorum that its metadata is current.</summary>
     ConfirmMetadata = 23,
 
-    /// <summary>
-    /// To the controller: grant or renew the caller's restart lease. Requires
-    /// <see cref="Configs.ClusterFeatures.RestartLeaseLevel"/>.
-    /// </summary>
+    /// <summary>To the controller: grant or renew the caller's restart lease.</summary>
     AcquireRestartLease = 24,
 
-    /// <summary>To the controller: store a new schema id, given as its metadata record. Format level 11.</summary>
+    /// <summary>To the controller: store a new schema id, given as its metadata record.</summary>
     StoreSchemaId = 25,
+
+    /// <summary>
+    /// To the controller, after it has asked for this in a registration: consent to an offline upgrade.
+    /// </summary>
+    ConsentToUpgrade = 26,
 
     /// <summary>To the controller: a forwarded Kafka request that only the controller can handle.</summary>
     ForwardRequest = 32,
@@ -90,98 +76,68 @@ internal enum PeerCallKind : byte
     /// <summary>To a leader: return the high watermarks of partitions.</summary>
     ReadPartitionEnds = 34,
 
-    /// <summary>
-    /// Describes the receiver's replicas of the given partitions. Requires
-    /// <see cref="Configs.ClusterFeatures.UncleanElectionLevel"/>.
-    /// </summary>
+    /// <summary>Describes the receiver's replicas of the given partitions.</summary>
     DescribeReplicas = 35,
 
-    /// <summary>
-    /// To a leader: append broker-generated records. Earlier releases reject this call, and the records stay queued.
-    /// </summary>
+    /// <summary>To a leader: append broker-generated records.</summary>
     AppendOwnRecords = 36,
 
-    /// <summary>
-    /// To a coordinator: verify that partitions are in their transactions, or add them. Requires
-    /// <see cref="Configs.ClusterFeatures.TransactionsLevel"/>.
-    /// </summary>
+    /// <summary>To a coordinator: verify that partitions are in their transactions, or add them.</summary>
     JoinTransactions = 37,
 
-    /// <summary>
-    /// To a leader: append transaction markers. Requires
-    /// <see cref="Configs.ClusterFeatures.TransactionsLevel"/>.
-    /// </summary>
+    /// <summary>To a leader: append transaction markers.</summary>
     AppendMarkers = 38,
 
-    /// <summary>
-    /// Handles a Kafka request on behalf of an admin API caller, or a forwarded OffsetFetch. Earlier releases reject
-    /// this call, and the caller gets an error.
-    /// </summary>
+    /// <summary>Handles a Kafka request on behalf of an admin API caller, or a forwarded OffsetFetch.</summary>
     HandleAsClient = 39,
 
-    /// <summary>
-    /// Returns the receiver's status for the admin API. Brokers on earlier releases reject this call and are omitted
-    /// from the API response.
-    /// </summary>
+    /// <summary>Returns the receiver's status for the admin API.</summary>
     Report = 40,
 
-    /// <summary>Describes the ends of the logs that an unclean election is about to choose. Format level 11.</summary>
+    /// <summary>Describes the ends of the logs that an unclean election is about to choose.</summary>
     DescribeSurvivors = 41,
 
-    /// <summary>Asks the receiver's transaction coordinators about producers and outcomes. Format level 11.</summary>
+    /// <summary>Asks the receiver's transaction coordinators about producers and outcomes.</summary>
     ReconcileTransactions = 42,
 
-    /// <summary>To a leader: return the log start offsets of partitions. Earlier releases reject this call.</summary>
+    /// <summary>To a leader: return the log start offsets of partitions.</summary>
     ReadPartitionStarts = 43,
 
-    /// <summary>
-    /// Reads the age of groups' first unread records from a leader. Earlier releases reject this call.
-    /// </summary>
+    /// <summary>Reads the age of groups' first unread records from a leader.</summary>
     DescribeUnread = 44,
 
-    // 45 is retired, and must not be reused: brokers of format level 11 can send it, and accept its rejection.
+    // 45 is retired, and must not be reused.
 
-    /// <summary>
-    /// To a leader: list or discard a partition's corrupt ranges. Earlier releases reject this call, and the admin API
-    /// returns 503.
-    /// </summary>
+    /// <summary>To a leader: list or discard a partition's corrupt ranges.</summary>
     CorruptRanges = 48,
 
-    /// <summary>
-    /// Returns the receiver's free disk space and replica sizes. Earlier releases reject this call, and the balancer
-    /// gives them no replicas.
-    /// </summary>
+    /// <summary>Returns the receiver's free disk space and replica sizes.</summary>
     DescribeLoad = 50,
 
-    /// <summary>Asks a share group's coordinator where the group starts in some partitions. Format level 6.</summary>
+    /// <summary>Asks a share group's coordinator where the group starts in some partitions.</summary>
     FindShareStarts = 64,
 
-    /// <summary>
-    /// Describes, resets or deletes a share group's delivery state on a partition leader. Format level 6.
-    /// </summary>
+    /// <summary>Describes, resets or deletes a share group's delivery state on a partition leader.</summary>
     ShareStates = 65,
 
-    /// <summary>Appends a record batch that a broker has built, such as dead letters. Format level 6.</summary>
+    /// <summary>Appends a record batch that a broker has built, such as dead letters.</summary>
     AppendOwnBatch = 66,
 
-    /// <summary>Asks the controller to create a dead-letter topic. Format level 6.</summary>
+    /// <summary>Asks the controller to create a dead-letter topic.</summary>
     CreateDeadLetterTopic = 67,
 
-    /// <summary>Asks whether a share group member has locked suspect records. Format level 7.</summary>
+    /// <summary>Asks whether a share group member has locked suspect records.</summary>
     FindSuspectLocks = 68,
 
-    /// <summary>Asks group coordinators for the topics of their share groups. Format level 7.</summary>
+    /// <summary>Asks group coordinators for the topics of their share groups.</summary>
     ListShareSubscriptions = 69,
 
-    /// <summary>Uploads a broker's partitions now, or starts a restore. Earlier releases reject this call.</summary>
+    /// <summary>Uploads a broker's partitions now, or starts a restore.</summary>
     Backup = 72,
 
-    /// <summary>
-    /// To the schema registry's leader: execute a REST request. Requires
-    /// <see cref="Configs.ClusterFeatures.SchemasLevel"/>.
-    /// </summary>
+    /// <summary>To the schema registry's leader: execute a REST request.</summary>
     SchemaRegistryRequest = 80,
 
-    /// <summary>Reads or changes a mirror, or copies group offsets to their coordinator. Format level 8.</summary>
+    /// <summary>Reads or changes a mirror, or copies group offsets to their coordinator.</summary>
     Mirror = 88,
 }

@@ -54,7 +54,7 @@ internal sealed class BrokerNode
         Payloads = new PayloadPool(memory.IdleBufferBytes, dependencies.PoisonsPayloads);
         TailCache = new TailCacheBudget(memory.TailCacheBytes);
         _sessions = dependencies.Sessions ?? new SessionOptions();
-        FormatLevelMax = dependencies.FormatLevelMax;
+        (FormatLevelMin, FormatLevelMax) = (dependencies.FormatLevelMin, dependencies.FormatLevelMax);
         OwnsProcess = dependencies.OwnsProcess;
         _certificates = metrics.Certificates;
         Remote = TieringSetup.Open(options, memory, dependencies.TuneTiering, dependencies.ObjectStore, time, loggers);
@@ -176,6 +176,9 @@ internal sealed class BrokerNode
     internal TailCacheBudget TailCache { get; }
 
     internal PeerCallDispatcher Calls { get; } = new();
+
+    /// <summary>The lowest format level at which this broker serves clients.</summary>
+    internal int FormatLevelMin { get; }
 
     /// <summary>The newest format level that this broker can run.</summary>
     internal int FormatLevelMax { get; }

@@ -32,6 +32,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     private readonly PartitionApplier _applier;
     private readonly StateMachineReplica _group;
     private readonly MetadataState _state;
+    private readonly OfflineUpgrade _upgrade;
     private readonly BrokerRegistration _registration;
     private readonly ControllerPeriodicTasks? _periodicTasks;
     private readonly LeaderReports _reports;
@@ -51,18 +52,11 @@ internal sealed class ClusterMember : IAsyncDisposable
         _state = new MetadataState(
             new MetadataMachine(configs) { FormatLevelMax = node.FormatLevelMax, Limits = node.PlacementLimits }
         );
-        _restoring = new RestoringReplicas(
-            node.Host,
-            node.Remote,
-            replica,
-            () => _state.Committed,
-            node.Time,
-            _logger,
-            _stopping.Token
-        );
+        _restoring = new(node.Host, node.Remote, replica, () => _state.Committed, node.Time, _logger, _stopping.Token);
         _applier = new PartitionApplier(node.Host, configs, replica, node.OpenersMax, node.Time, _logger)
         {
             KeyMapBytesMax = node.Limits.Memory.KeyMapBytes,
+            FormatLevelMin = node.FormatLevelMin,
             Restoring = _restoring,
         };
         _state.Advanced += _applier.Post;
@@ -71,12 +65,15 @@ internal sealed class ClusterMember : IAsyncDisposable
         {
             KeepsLineage = !node.IsStandalone,
         };
-        var calls = CreateControllerCalls(self);
+        var consents = new UpgradeConsents(node.FormatLevelMin, _state, decider, sessions.Timeout, node.Time, _logger);
+        var calls = CreateControllerCalls(self, consents);
+        _upgrade = new(node.FormatLevelMin, node.Options.Cluster, _state, node.Network, consents, calls, _logger);
         _clocks = new BrokerClocks(node.Time, sessions.Timeout, _logger);
-        _periodicTasks = CreateController(formation, decider, sessions);
+        _periodicTasks = CreateController(formation, decider, consents, sessions);
         _registration = new BrokerRegistration(
             self,
             calls,
+            _upgrade,
             () => _applier.AppliedIndex,
             node.Peers,
             sessions,
@@ -162,6 +159,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     {
         var clock = _node.Time.GetTimestamp();
         await CheckMetadataAsync(cancellationToken);
+        _upgrade.CheckStart(isLogTrusted: !_group.Status.IsSuspect);
         await Task.Run(
             () =>
             {
@@ -339,7 +337,7 @@ internal sealed class ClusterMember : IAsyncDisposable
             Endpoints = endpoints,
             Peer = peer,
             Rack = _node.Options.Node.Rack,
-            FormatLevelMin = ClusterFeatures.FormatLevelMin,
+            FormatLevelMin = _node.FormatLevelMin,
             FormatLevelMax = _node.FormatLevelMax,
         };
 
@@ -366,7 +364,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         return group;
     }
 
-    private ControllerCalls CreateControllerCalls(PeerIdentity self)
+    private ControllerCalls CreateControllerCalls(PeerIdentity self, UpgradeConsents consents)
     {
         var calls = new ControllerCalls(self, _group, _node.Calls, _node.PeerCalls, _node.Peers, _node.Time, _logger)
         {
@@ -376,7 +374,8 @@ internal sealed class ClusterMember : IAsyncDisposable
                 return await _node.History.VerifyAsync(controller, token);
             },
         };
-        calls.Register(_state);
+        calls.Register(_state, consents);
+        consents.Register(_node.Calls);
         return calls;
     }
 
@@ -384,6 +383,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     private ControllerPeriodicTasks? CreateController(
         Formation formation,
         MetadataDecider decider,
+        UpgradeConsents consents,
         SessionOptions sessions
     )
     {
@@ -392,6 +392,7 @@ internal sealed class ClusterMember : IAsyncDisposable
             _state,
             _group,
             decider,
+            consents,
             brokerSessions,
             _clocks,
             [.. formation.Voters.Select(static v => v.Node.Value)],
@@ -421,6 +422,7 @@ internal sealed class ClusterMember : IAsyncDisposable
             _state,
             _group,
             decider,
+            consents,
             brokerSessions,
             restartLease,
             _node.Time,
@@ -431,9 +433,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     private void SubscribeToImages()
     {
         _applier.Deleted += _reports.Deleted;
-        _applier.Applying += image => _node.Wal.IsEnabled = image.FormatLevel >= ClusterFeatures.WalLevel;
-        _applier.Applying += image =>
-            _node.Host.StoresCommandSizes = image.FormatLevel >= ClusterFeatures.CommandSizesLevel;
+        _applier.Applying += image => _node.Wal.IsEnabled = image.FormatLevel >= _node.FormatLevelMin;
         _applier.Applying += image => _node.Host.SetBrokerInMaintenance(image.BrokerInMaintenance());
         if (_node.Peers is { } peers)
             _applier.Applying += peers.ApplyMetadata;

@@ -44,7 +44,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         ILogger logger
     )
     {
-        _topicChanges = new TopicChangeLogger(logger, configs);
+        _topicChanges = new TopicChangeLogger(logger);
         (_state, _group, _applier, _decider, _calls, _registration) = (
             state,
             group,

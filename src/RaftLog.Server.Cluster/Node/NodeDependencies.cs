@@ -13,6 +13,7 @@ internal sealed record NodeDependencies(
     TimeProvider? Calendar,
     Func<PeerIdentity, IPeerNetwork>? OpenPeerNetwork,
     SessionOptions? Sessions,
+    int FormatLevelMin,
     int FormatLevelMax,
     string? BootId,
     bool OwnsProcess,

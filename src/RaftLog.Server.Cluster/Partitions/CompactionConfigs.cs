@@ -20,9 +20,9 @@ internal static class CompactionConfigs
     /// Existing topics have Kafka's defaults stored in their configs, and with those defaults that data could be
     /// gigabytes.
     /// </summary>
-    internal static TopicSettings CapInternalTopicSettings(TopicImage topic, TopicSettings settings, int formatLevel)
+    internal static TopicSettings CapInternalTopicSettings(TopicImage topic, TopicSettings settings)
     {
-        if (!topic.IsInternal || formatLevel < ClusterFeatures.CompactionLevel)
+        if (!topic.IsInternal)
             return settings;
         var retentionMsMax = topic.Configs.ContainsKey(TopicConfigs.DeleteRetentionMs)
             ? long.MaxValue

@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Replication;
 using RaftLog.Replication.Settings;
@@ -46,22 +45,16 @@ internal sealed class ConfigApplier(ReplicationHost host, ConfigLookup configs)
 
     internal PartitionSettings PartitionSettingsOf(MetadataImage image, TopicImage topic)
     {
-        var capped = CompactionConfigs.CapInternalTopicSettings(
-            topic,
-            configs.TopicSettings(image, topic),
-            image.FormatLevel
-        );
-        var settings = new PartitionSettings(capped)
+        var capped = CompactionConfigs.CapInternalTopicSettings(topic, configs.TopicSettings(image, topic));
+        return new PartitionSettings(capped)
         {
             IsInternal = topic.IsInternal,
             IsMirrored = topic.IsMirrored,
             RecoveredAtMs = topic.RecoveredAtMs,
         }.WithTiering(configs, image, topic);
-        return image.FormatLevel < ClusterFeatures.CompactionLevel ? settings with { Compaction = null } : settings;
     }
 
     private static bool DefaultsDiffer(MetadataImage before, MetadataImage image) =>
-        before.FormatLevel != image.FormatLevel
-        || !ReferenceEquals(before.BrokerConfigs, image.BrokerConfigs)
+        !ReferenceEquals(before.BrokerConfigs, image.BrokerConfigs)
         || !ReferenceEquals(before.DefaultBrokerConfigs, image.DefaultBrokerConfigs);
 }

@@ -77,6 +77,9 @@ internal sealed class PartitionApplier
     /// <summary>The memory budget's cap on <c>log.cleaner.dedupe.buffer.size</c>.</summary>
     internal int KeyMapBytesMax { get; init; } = int.MaxValue;
 
+    /// <summary>No image below this format level is applied, so no partition opens before an offline upgrade.</summary>
+    internal int FormatLevelMin { get; init; }
+
     /// <summary>Holds back the replicas of restored topics until their logs exist.</summary>
     internal RestoringReplicas? Restoring { get; init; }
 
@@ -205,7 +208,7 @@ internal sealed class PartitionApplier
 
     private void ApplyOrHold(MetadataImage image, LogIndex index)
     {
-        if (!_awaitsController || _isMetadataCurrent)
+        if (image.FormatLevel >= FormatLevelMin && (!_awaitsController || _isMetadataCurrent))
         {
             Apply(image, index);
             return;

@@ -132,7 +132,8 @@ internal static class MetadataRecovery
 
     /// <summary>
     /// Advances counters past any value that the lost entries could have used. The backup moves to a new folder,
-    /// because the lost entries may have created topics and partitions in the old one.
+    /// because the lost entries may have created topics and partitions in the old one. An older cluster is first
+    /// raised to the format level that these records need.
     /// </summary>
     private static ReadOnlySpan<byte> SkipCounters(MetadataImage image, DateTimeOffset now, RandomSource random)
     {
@@ -140,13 +141,14 @@ internal static class MetadataRecovery
         MetadataRecordCodec.Write(
             output,
             [
+                .. ClusterDecisions.RaiseFormatLevel(image, ClusterFeatures.FormatLevelMin),
                 .. ClusterDecisions.RecordRecovery(image, random.NewGuid(), now.ToUnixTimeMilliseconds()),
                 .. image.Features.Select(feature => new FeatureLevelRecord(
                     feature.Key,
                     feature.Value,
                     image.FeaturesEpoch + FeaturesEpochStep
                 )),
-                .. image is { FormatLevel: >= ClusterFeatures.HistoryLevel, Backup: { } backup }
+                .. image.Backup is { } backup
                     ?
                     [
                         new BackupRecord(

@@ -66,15 +66,13 @@ internal sealed class HostedGroups(
     internal override void ApplyMetadata(MetadataImage image)
     {
         var configs = services.Cluster.Configs;
-        var settings = CoordinatorSettings.From(configs.BrokerSettings(image));
-        if (image.FormatLevel >= ClusterFeatures.BranchLevel)
-            settings = settings with
-            {
-                DeletedTopicRetentionMs =
-                    image.Backup?.MayRestoreFromSource == true
-                        ? long.MaxValue
-                        : (long)services.DeletedTopicRetention.TotalMilliseconds,
-            };
+        var settings = CoordinatorSettings.From(configs.BrokerSettings(image)) with
+        {
+            DeletedTopicRetentionMs =
+                image.Backup?.MayRestoreFromSource == true
+                    ? long.MaxValue
+                    : (long)services.DeletedTopicRetention.TotalMilliseconds,
+        };
         _machine.Settings = image.TryGetTopic(shard.Partition.Id.TopicId, out var topic)
             ? settings with
             {
@@ -140,7 +138,7 @@ internal sealed class HostedGroups(
             return;
         if (Count == 0)
             Apply(_machine.DecideMetadataConfirmed(), services.Now);
-        else if (services.Cluster.Image.FormatLevel >= ClusterFeatures.TransactionsLevel)
+        else
             _ = ConfirmWithControllerAsync();
     }
 

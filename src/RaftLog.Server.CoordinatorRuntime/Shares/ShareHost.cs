@@ -34,11 +34,7 @@ internal sealed class ShareHost(
         var topic = image.TryGetTopic(partition.Id.TopicId, out var found)
             ? cluster.Configs.TopicSettings(image, found)
             : null;
-        return new ShareSettings(group, topic)
-        {
-            HasDeadLetters = HasDeadLetters(group, partition),
-            StoresFailures = image.FormatLevel >= ClusterFeatures.DeliveryFailuresLevel,
-        };
+        return new ShareSettings(group, topic) { HasDeadLetters = HasDeadLetters(group, partition) };
     }
 
     public void WriteDeadLetters(FailedRecords records, Action<DeadLetterOutcome> completed) =>

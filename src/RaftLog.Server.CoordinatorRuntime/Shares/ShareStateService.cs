@@ -52,7 +52,7 @@ internal sealed class ShareStateService
 
     internal SubscriptionLookup Subscriptions { get; }
 
-    /// <summary>True once <c>share.version</c> is finalized, which requires the format level of share groups.</summary>
+    /// <summary>True once <c>share.version</c> is finalized.</summary>
     internal bool IsEnabled => _services.Cluster.Image.Features.ContainsKey(ClusterFeatures.ShareVersion);
 
     internal void Register(PeerCallDispatcher dispatcher)

@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups.Share;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
@@ -36,8 +35,6 @@ internal sealed class SubscriptionLookup(
     internal async Task<ILookup<RaftGroupId, string>?> FindReadersAsync(IReadOnlyList<RaftGroupId> partitions)
     {
         var image = cluster.Image;
-        if (image.FormatLevel < ClusterFeatures.DeliveryFailuresLevel)
-            return null;
         var shards = image.TryGetTopic(TopicNames.ConsumerOffsets, out var offsets)
             ? offsets.Partitions.Select(p => offsets.GroupOf(p.Index))
             : [];

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using RaftLog.Configs;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Replication.Shares;
@@ -56,9 +55,6 @@ internal sealed class SuspectLookup(SuspectLocks local, IClusterMetadata cluster
     internal async Task<Suspicion> FindElsewhereAsync(string groupId, string member)
     {
         var image = cluster.Image;
-        if (image.FormatLevel < ClusterFeatures.DeliveryFailuresLevel)
-            return Suspicion.None;
-
         var request = new MemoryStream();
         await using (var writer = new BinaryWriter(request))
         {

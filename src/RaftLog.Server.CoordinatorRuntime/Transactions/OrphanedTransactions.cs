@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -42,8 +41,7 @@ internal sealed class OrphanedTransactions : IDisposable
 
     /// <summary>A metadata recovery can lose the coordinators' topic, or the record of its election.</summary>
     private static bool MayExist(MetadataImage image) =>
-        image.FormatLevel >= ClusterFeatures.ReconciliationLevel
-        && image.TryGetTopic(TopicNames.TransactionState, out var topic)
+        image.TryGetTopic(TopicNames.TransactionState, out var topic)
         && (!topic.Branches.IsEmpty || image.RecoveryId != Guid.Empty);
 
     private async Task RunAsync()

@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Transactions;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
@@ -51,12 +50,6 @@ internal sealed class TransactionService : IDisposable
         metrics.ReadFrom(Coordinator.SampleAsync);
     }
 
-    /// <summary>
-    /// False until the cluster's format level supports transactions. Until then requests get
-    /// TRANSACTIONAL_ID_AUTHORIZATION_FAILED, the only error that every client treats as fatal and displays.
-    /// </summary>
-    internal bool IsEnabled => _services.Cluster.Image.FormatLevel >= ClusterFeatures.TransactionsLevel;
-
     internal TransactionCoordinator Coordinator { get; }
 
     internal MarkerDelivery Markers { get; }
@@ -77,7 +70,7 @@ internal sealed class TransactionService : IDisposable
     /// <returns>
     /// None if the partitions are durably part of the transaction; TRANSACTION_ABORTABLE if they are not;
     /// INVALID_PRODUCER_EPOCH or INVALID_PRODUCER_ID_MAPPING if the producer does not own the transactional id;
-    /// COORDINATOR_NOT_AVAILABLE for any transient failure. See also <see cref="IsEnabled"/>.
+    /// COORDINATOR_NOT_AVAILABLE for any transient failure.
     /// </returns>
     internal async Task<ErrorCode> JoinAsync(
         string transactionalId,
@@ -87,8 +80,6 @@ internal sealed class TransactionService : IDisposable
         bool adds
     )
     {
-        if (!IsEnabled)
-            return ErrorCode.TransactionalIdAuthorizationFailed;
         if (!TransactionRecordCodec.IsUsableId(transactionalId))
             return ErrorCode.InvalidProducerIdMapping;
         var image = _services.Cluster.Image;

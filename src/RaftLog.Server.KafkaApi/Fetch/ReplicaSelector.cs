@@ -58,7 +58,7 @@ internal sealed class ReplicaSelector(IClusterMetadata cluster, TimeProvider tim
 
     private static bool ServesRack(MetadataImage image, NodeId node, ClientIdentity client, string rack) =>
         image.TryGetBroker(node, out var broker)
-        && broker is { IsFenced: false, FormatLevelMax: >= ClusterFeatures.FollowerFetchLevel }
+        && !broker.IsFenced
         && broker.Rack == rack
         && broker.FindEndpoint(client.Listener) is not null;
 }

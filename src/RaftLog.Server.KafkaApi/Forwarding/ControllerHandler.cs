@@ -19,17 +19,13 @@ namespace RaftLog.Server.KafkaApi.Forwarding;
 /// <param name="time">The clock for timeouts.</param>
 /// <param name="logger">Logs unexpected failures.</param>
 /// <param name="handler">The wrapped handler.</param>
-/// <param name="formatLevel">
-/// The lowest format level at which every broker, and therefore the controller, supports the API.
-/// </param>
 internal sealed class ControllerHandler(
     IClusterMetadata cluster,
     IMetadataQuorum quorum,
     ClientQuotas quotas,
     TimeProvider time,
     ILogger logger,
-    IRequestHandler handler,
-    int formatLevel = 0
+    IRequestHandler handler
 ) : IRequestHandler
 {
     /// <summary>
@@ -40,13 +36,7 @@ internal sealed class ControllerHandler(
     /// <summary>The wrapped handler, for requests forwarded to this broker.</summary>
     internal IRequestHandler Handler => handler;
 
-    public void Handle(RequestContext context, IWireMessage request)
-    {
-        if (cluster.Image.FormatLevel >= formatLevel)
-            _ = HandleAsync(context, request);
-        else
-            Fail(context, request, ErrorCode.UnsupportedVersion);
-    }
+    public void Handle(RequestContext context, IWireMessage request) => _ = HandleAsync(context, request);
 
     public IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error) =>
         handler.BuildErrorResponse(context, request, error);

@@ -21,7 +21,7 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
 {
     private const byte EnvelopeVersion = 1;
 
-    /// <summary>Only for a client with groups. An earlier release rejects it, and so ignores no deny ACL.</summary>
+    /// <summary>Only for a client with groups.</summary>
     private const byte GroupsEnvelopeVersion = 2;
 
     /// <summary>

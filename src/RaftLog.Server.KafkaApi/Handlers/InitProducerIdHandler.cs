@@ -76,10 +76,7 @@ internal sealed class InitProducerIdHandler(
     {
         if (request.TransactionalId is "")
             return ErrorCode.InvalidRequest;
-        if (
-            request.TransactionalId is { } id
-            && !Producers.MayUseTransactionalId(authorizer, transactions, context, id)
-        )
+        if (request.TransactionalId is { } id && !Producers.MayUseTransactionalId(authorizer, context, id))
             return ErrorCode.TransactionalIdAuthorizationFailed;
         if (request.TransactionalId is null && !MayWrite(context))
             return ErrorCode.ClusterAuthorizationFailed;

@@ -131,8 +131,7 @@ internal sealed class ProduceHandler(
 
     /// <summary>Returns null if the request is not allowed to contain transactional batches.</summary>
     private ProduceVerifier? VerifierOf(RequestContext context, ProduceRequest request) =>
-        request.TransactionalId is { Length: > 0 } id
-        && Producers.MayUseTransactionalId(authorizer, transactions, context, id)
+        request.TransactionalId is { Length: > 0 } id && Producers.MayUseTransactionalId(authorizer, context, id)
             ? new ProduceVerifier(transactions, id, adds: context.Version >= TransactionV2FromVersion)
             : null;
 

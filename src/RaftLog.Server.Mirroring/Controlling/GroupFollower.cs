@@ -46,7 +46,6 @@ internal sealed class GroupFollower(
         var hidden = await FindHiddenAsync(mirror, listed, ct);
         var (copied, unknown) = await ListCopiedAsync(mirror, topics, listed, ct);
         var shares = IdsOf(listed, static group => group.ProtocolType == ShareProtocol);
-        var copiesShares = services.Cluster.Image.FormatLevel >= ClusterFeatures.BranchLevel;
         var isAll = promoted.Count > 0 && promoted.Count == topics.Count;
 
         // A group may be missing from the list for lack of an ACL, so only its offsets show that it is gone. An empty
@@ -54,8 +53,7 @@ internal sealed class GroupFollower(
         var (groups, failures) = await ReadEachAsync(
             listed
                 .Select(static group => group.GroupId)
-                .Union(copied.Where(group => group.Any(metadata.Has)).Select(static group => group.Key))
-                .Except(copiesShares ? [] : shares),
+                .Union(copied.Where(group => group.Any(metadata.Has)).Select(static group => group.Key)),
             topics,
             (id, token) =>
                 shares.Contains(id)
@@ -79,7 +77,7 @@ internal sealed class GroupFollower(
                 .. failures,
                 .. kept,
                 .. hidden,
-                .. copiesShares ? await CompareConfigsAsync(shares, ct) : shares.Select(NotCopied),
+                .. await CompareConfigsAsync(shares, ct),
             ],
             deleted
         );
@@ -132,8 +130,6 @@ internal sealed class GroupFollower(
                 ? [new(name.Topic, topic.Id, name.Partition, Math.Min(offset, end.Value), metadata)]
                 : [];
     }
-
-    private static MirrorProblem NotCopied(string shareGroup) => Problems.Level8ShareGroups.For(shareGroup);
 
     private static List<string> IdsOf(
         List<ListGroupsResponse.ListedGroup> groups,

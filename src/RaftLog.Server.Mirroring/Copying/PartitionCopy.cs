@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
 using RaftLog.Replication.Mirroring;
@@ -70,9 +69,8 @@ internal sealed class PartitionCopy(
 
     internal bool LacksMarkers => Step == CopyStep.Fetch && _markers.IsDueAt(_position);
 
-    /// <summary>An earlier release's controller sends no trims, and a full disk cannot wait for them.</summary>
-    private bool AwaitsCheckpoints =>
-        services.Cluster.Image.FormatLevel >= ClusterFeatures.BranchLevel && local.StorageShortage is null;
+    /// <summary>A full disk cannot wait for the trims that the controller sends with a checkpoint.</summary>
+    private bool AwaitsCheckpoints => local.StorageShortage is null;
 
     private Offset FetchOffset => Offset.Max(_position.End, _sourceStart);
 

@@ -102,7 +102,6 @@ internal static class MirrorRoutes
         {
             IdsWithSameLayout = schema.IdsWithSameLayout,
         };
-        schema.RequireFormatLevel(call);
         return image =>
             call.HasMoved(call.Subject)
                 ? MirroredSchemas.CopyId(image, registration)

@@ -1,5 +1,4 @@
 using System.Buffers;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Server.Cluster;
@@ -17,8 +16,6 @@ internal sealed class RecentSchemaIds(IClusterMetadata cluster, TimeProvider tim
     /// <summary>Best effort, so that the registry works without a controller.</summary>
     internal async Task AddAsync(RecentSchemaId assigned)
     {
-        if (cluster.Image.FormatLevel < ClusterFeatures.RecentSchemaIdsLevel)
-            return;
         var request = new ArrayBufferWriter<byte>();
         MetadataRecordCodec.Write(request, [new SchemaIdRecord(assigned)]);
         using var limit = new CancellationTokenSource(StoreTimeout, time);

@@ -36,9 +36,6 @@ internal sealed class RegistryCall(RegistryRequest request, Dictionary<string, s
 
     internal long NowMs { get; init; }
 
-    /// <summary>Returns the error for a feature that needs a higher format level than the cluster's, or null.</summary>
-    internal Func<int, string, string?> CheckFormatLevel { get; init; } = static (_, _) => null;
-
     /// <summary>The source of the running mirror that follows a registry; null if there is none.</summary>
     internal string? FollowedSource { get; init; }
 

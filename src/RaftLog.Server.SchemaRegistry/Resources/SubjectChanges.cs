@@ -26,7 +26,6 @@ internal static class SubjectChanges
             if (existing.Version > 0)
                 return await RegisteredAsync(call, schema, existing);
             call.RequireNotMirrored();
-            schema.RequireFormatLevel(call);
 
             // All subjects share the ids, so choosing an id needs more than access to one subject.
             if (SchemaDecisions.RequireWritable(call.Image, call.Subject) == SubjectSettings.Import)

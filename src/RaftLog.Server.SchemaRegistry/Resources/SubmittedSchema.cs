@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using RaftLog.Configs;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Schemas;
@@ -80,16 +79,6 @@ internal sealed record SubmittedSchema(SchemaBody Body, ParsedSchema Parsed, Sto
     {
         if (Parsed.Conflict is { } conflict)
             throw new RegistryException(RegistryError.InvalidSchema, $"Invalid schema: {conflict}.");
-    }
-
-    /// <exception cref="RegistryException">Some broker of the cluster cannot parse the schema.</exception>
-    internal void RequireFormatLevel(RegistryCall call)
-    {
-        if (
-            Parsed.NewSyntax is { } syntax
-            && call.CheckFormatLevel(ClusterFeatures.ProtobufFeaturesLevel, syntax) is { } tooEarly
-        )
-            throw new RegistryException(RegistryError.InvalidSchema, tooEarly);
     }
 
     private static SubmittedSchema Read(RegistryCall call)

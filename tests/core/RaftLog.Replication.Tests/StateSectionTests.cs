@@ -176,10 +176,7 @@ public sealed class StateSectionTests
                     Offset.Zero,
                     range.Count > 0 ? [range] : []
                 );
-                return new ShareCommand(IsCheckpoint: false, LastEpoch: 2, [update])
-                {
-                    UsesVersion2 = random.Next(2) == 0,
-                }.ToBytes();
+                return new ShareCommand(IsCheckpoint: false, LastEpoch: 2, [update]).ToBytes();
         }
     }
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server;
@@ -31,9 +30,6 @@ internal sealed class BrokerCluster : IAsyncDisposable
 
     internal RecordedLog Log { get; } = new();
 
-    /// <summary>The highest format level supported by brokers started from now on. Simulates another release.</summary>
-    internal int FormatLevelMax { get; set; } = ClusterFeatures.FormatLevelMax;
-
     /// <summary>Supplies a broker's disk, or null for the default in-memory disk.</summary>
     internal Func<int, IDisk?> OwnDisk { get; init; } = static _ => null;
 
@@ -51,15 +47,10 @@ internal sealed class BrokerCluster : IAsyncDisposable
     internal MetadataImage Image(int id) => this[id].Member.Metadata.Image;
 
     /// <param name="seeds">The number of seed brokers.</param>
-    /// <param name="formatLevelMax">Their highest supported format level, to simulate an earlier release.</param>
     /// <param name="isSteady">See <see cref="IsSteady"/>.</param>
-    internal static async Task<BrokerCluster> FormedAsync(
-        int seeds,
-        int formatLevelMax = ClusterFeatures.FormatLevelMax,
-        bool isSteady = false
-    )
+    internal static async Task<BrokerCluster> FormedAsync(int seeds, bool isSteady = false)
     {
-        var cluster = new BrokerCluster(seeds) { FormatLevelMax = formatLevelMax, IsSteady = isSteady };
+        var cluster = new BrokerCluster(seeds) { IsSteady = isSteady };
         await cluster.StartAllAsync([.. Enumerable.Range(1, seeds)]);
         return cluster;
     }
@@ -177,7 +168,6 @@ internal sealed class BrokerCluster : IAsyncDisposable
             new EmbeddedBrokerOptions
             {
                 LoggerFactory = Log,
-                FormatLevelMax = FormatLevelMax,
                 SessionTimeout = TimeSpan.FromSeconds(IsSteady ? 60 : 1.5),
                 Alter = options =>
                 {

@@ -27,17 +27,11 @@ internal sealed class TestClusterMetadata : IClusterMetadata
     /// <param name="nodeUuid">The UUID of the broker's data directory.</param>
     /// <param name="configs">Its static configs.</param>
     /// <param name="applied">Called for each change, with the image before and after.</param>
-    /// <param name="formatLevel">The cluster's format level.</param>
-    internal TestClusterMetadata(
-        Guid nodeUuid,
-        StaticConfigs configs,
-        Action<MetadataImage, MetadataImage> applied,
-        int formatLevel = ClusterFeatures.FormatLevelMax
-    )
+    internal TestClusterMetadata(Guid nodeUuid, StaticConfigs configs, Action<MetadataImage, MetadataImage> applied)
     {
         _applied = applied;
         Configs = new ConfigLookup(SelfId, configs);
-        _machine = new MetadataMachine(Configs) { FormatLevelMax = formatLevel };
+        _machine = new MetadataMachine(Configs);
         Decide(static machine => machine.DecideForm());
         Decide(machine =>
             machine.DecideRegisterBroker(
@@ -48,7 +42,7 @@ internal sealed class TestClusterMetadata : IClusterMetadata
                     Endpoints = [new BrokerEndpoint(Listener, "broker.test", 19092, "PLAINTEXT")],
                     Rack = "r1",
                     FormatLevelMin = ClusterFeatures.FormatLevelMin,
-                    FormatLevelMax = formatLevel,
+                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
                 }
             )
         );

@@ -1,4 +1,5 @@
 using System.Net;
+using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -233,20 +234,23 @@ public sealed class ClusterMembershipTests
     public Task A_rolling_upgrade_raises_the_format_level_with_the_last_broker() =>
         SimulateAsync(async () =>
         {
-            var cluster = await ScenarioCluster.FormedAsync(3, formatLevelMax: 1);
-            cluster.FormatLevelMax = 2;
+            const int Level = ClusterFeatures.FormatLevelMax;
+            var cluster = await ScenarioCluster.FormedAsync(3);
+            cluster.FormatLevels = (Level, Level + 1);
             for (var id = 1; id <= 3; id++)
             {
-                Assert.All(cluster.Brokers, static b => Assert.Equal(1, b.Member.Metadata.Image.FormatLevel));
+                Assert.All(cluster.Brokers, static b => Assert.Equal(Level, b.Member.Metadata.Image.FormatLevel));
                 await cluster.StopAsync(id);
                 await cluster.StartAsync(id);
             }
 
-            await EventuallyAsync(() => cluster.Brokers.All(static b => b.Member.Metadata.Image.FormatLevel == 2));
-            cluster.FormatLevelMax = 1;
+            await EventuallyAsync(() =>
+                cluster.Brokers.All(static b => b.Member.Metadata.Image.FormatLevel == Level + 1)
+            );
+            cluster.FormatLevels = (Level, Level);
             await cluster.StopAsync(2);
             var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(2));
-            Assert.Contains("this cluster is at 2", rejection.Message, StringComparison.Ordinal);
+            Assert.Contains($"this cluster is at {Level + 1}", rejection.Message, StringComparison.Ordinal);
         });
 
     [Fact]

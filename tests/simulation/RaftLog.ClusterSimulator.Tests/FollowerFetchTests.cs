@@ -104,15 +104,6 @@ public sealed class FollowerFetchTests
         });
 
     [Fact]
-    public Task The_leader_does_not_redirect_to_a_broker_of_an_earlier_release() =>
-        SimulateAsync(async () =>
-        {
-            var cluster = await StartAsync(brokers: 3, isUpgrading: true);
-
-            Assert.Equal(["a"], (await FetchAsync(cluster, 1, "r3", 0)).Values());
-        });
-
-    [Fact]
     public Task A_follower_in_maintenance_mode_sheds_the_consumers_of_an_idle_session() =>
         SimulateAsync(async () =>
         {
@@ -149,20 +140,11 @@ public sealed class FollowerFetchTests
             }
         });
 
-    private static async Task<ScenarioCluster> StartAsync(int brokers, bool isUpgrading = false)
+    private static async Task<ScenarioCluster> StartAsync(int brokers)
     {
         var cluster = new ScenarioCluster(brokers, hasLongTimeouts: true);
         int[] ids = [.. Enumerable.Range(1, brokers)];
-        if (isUpgrading)
-            cluster.FormatLevelMax = ClusterFeatures.FollowerFetchLevel - 1;
         await Task.WhenAll(ids.Select(StartInRackAsync));
-        if (isUpgrading)
-        {
-            cluster.FormatLevelMax = ClusterFeatures.FormatLevelMax;
-            await cluster.StopAsync(2);
-            await StartInRackAsync(2);
-        }
-
         await cluster.CreateAsync("t", ids);
         await cluster.EverywhereAsync("t", partition =>
             partition.Leader.Value == 1 && partition.State.InSync.Length == brokers

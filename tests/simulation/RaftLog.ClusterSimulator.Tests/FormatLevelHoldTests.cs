@@ -1,15 +1,13 @@
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
-using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Protocol;
-using RaftLog.Server.Cluster;
 
 namespace RaftLog.ClusterSimulator.Tests;
 
 public sealed class FormatLevelHoldTests
 {
-    private const short Newest = ClusterFeatures.FormatLevelMax;
-    private const short Previous = Newest - 1;
+    private const short Previous = ClusterFeatures.FormatLevelMax;
+    private const short Newest = Previous + 1;
 
     [Theory]
     [InlineData(1)]
@@ -17,7 +15,7 @@ public sealed class FormatLevelHoldTests
     public Task One_broker_holds_the_level_so_that_every_broker_can_go_back(int brokers) =>
         SimulateAsync(async () =>
         {
-            var cluster = await ScenarioCluster.FormedAsync(brokers, Previous);
+            var cluster = await ScenarioCluster.FormedAsync(brokers);
 
             await RestartAllAsync(cluster, Newest, holder: 1);
             await RestartAllAsync(cluster, Newest, holder: 1);
@@ -30,7 +28,7 @@ public sealed class FormatLevelHoldTests
     public Task A_holder_that_is_down_still_holds_the_level_after_a_controller_failover() =>
         SimulateAsync(async () =>
         {
-            var cluster = await ScenarioCluster.FormedAsync(3, Previous);
+            var cluster = await ScenarioCluster.FormedAsync(3);
             await RestartAllAsync(cluster, Newest, holder: 1);
 
             cluster.Kill(1);
@@ -46,7 +44,7 @@ public sealed class FormatLevelHoldTests
     public Task The_level_rises_once_no_broker_holds_it(int brokers) =>
         SimulateAsync(async () =>
         {
-            var cluster = await ScenarioCluster.FormedAsync(brokers, Previous);
+            var cluster = await ScenarioCluster.FormedAsync(brokers);
             await RestartAllAsync(cluster, Newest, holder: 1);
 
             await RestartAllAsync(cluster, Newest);
@@ -58,12 +56,13 @@ public sealed class FormatLevelHoldTests
     public Task UpdateFeatures_raises_a_held_level_and_a_holder_still_restarts() =>
         SimulateAsync(async () =>
         {
-            var cluster = await ScenarioCluster.FormedAsync(3, ClusterFeatures.HistoryLevel - 1);
+            var cluster = await ScenarioCluster.FormedAsync(3);
             Assert.Equal(ErrorCode.InvalidUpdateVersion, await SetLevelAsync(Newest));
             await RestartAllAsync(cluster, Newest, holder: 1);
+            var lineage = await cluster.DecideAsync(static m => new Decision<long>([], m.Image.Lineage.Length));
 
             Assert.Equal(ErrorCode.None, await SetLevelAsync(Newest));
-            await EventuallyAsync(() => cluster.Image(1).Lineage.Length == 1);
+            await EventuallyAsync(() => cluster.Image(1).Lineage.Length == lineage + 1);
             await RestartAllAsync(cluster, Newest, holder: 1);
 
             Assert.Equal(ErrorCode.InvalidUpdateVersion, await SetLevelAsync(Previous));
@@ -77,27 +76,12 @@ public sealed class FormatLevelHoldTests
                 )[0].Error;
         });
 
-    [Fact]
-    public Task The_controller_writes_no_record_above_the_level() =>
-        SimulateAsync(async () =>
-        {
-            var cluster = await ScenarioCluster.FormedAsync(1, ClusterFeatures.HistoryLevel - 1);
-            cluster.ExpectLogged<InvalidOperationException>();
-            Decision<bool> premature = new([new ExtendLineageRecord(new(1, [1]))], true);
-
-            await Assert.ThrowsAsync<MetadataUnavailableException>(() =>
-                cluster[1].Member.Metadata.DecideAsync(_ => premature, TestContext.Current.CancellationToken)
-            );
-
-            Assert.Equal(0, cluster.Image(1).Lineage.Length);
-        });
-
     private static Task<int> LevelAsync(ScenarioCluster cluster) =>
         cluster.DecideAsync(static machine => new Decision<int>([], machine.Image.FormatLevel));
 
     private static async Task RestartAllAsync(ScenarioCluster cluster, int formatLevelMax, int? holder = null)
     {
-        cluster.FormatLevelMax = formatLevelMax;
+        cluster.FormatLevels = (Previous, formatLevelMax);
         foreach (var id in cluster.Brokers.Select(static broker => broker.Member.Metadata.SelfId.Value).ToList())
         {
             await cluster.StopAsync(id);

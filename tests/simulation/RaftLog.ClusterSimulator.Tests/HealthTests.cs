@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using RaftLog.Configs;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -71,7 +70,7 @@ public sealed class HealthTests
     public Task A_witness_whose_files_cannot_be_opened_is_named_and_tried_again() =>
         SimulateAsync(async () =>
         {
-            var cluster = new ScenarioCluster(3) { FormatLevelMax = ClusterFeatures.WitnessLevel };
+            var cluster = new ScenarioCluster(3);
             await cluster.StartAllAsync(1, 2, 3);
             await cluster.CreateAsync("orders", 1, 2);
             await EventuallyAsync(() =>
@@ -311,7 +310,7 @@ public sealed class HealthTests
     public Task Restarting_the_broker_of_a_witness_is_unsafe_while_a_replica_is_down() =>
         SimulateAsync(async () =>
         {
-            var cluster = new ScenarioCluster(3) { FormatLevelMax = ClusterFeatures.WitnessLevel };
+            var cluster = new ScenarioCluster(3);
             await cluster.StartAllAsync(1, 2, 3);
             await cluster.CreateAsync("orders", 1, 2);
             await EventuallyAsync(() => cluster[3].Node.Host.Witnesses.Partitions.Any());

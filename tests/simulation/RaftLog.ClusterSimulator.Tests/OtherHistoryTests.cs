@@ -1,7 +1,5 @@
 using System.Security.Cryptography;
-using RaftLog.Configs;
 using RaftLog.Primitives;
-using RaftLog.Server.Cluster.History;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 
@@ -15,13 +13,11 @@ public sealed class OtherHistoryTests
     private const string RolledBack = "rolled back to an offline backup";
     private const int Learner = 7;
 
-    [Theory]
-    [InlineData(ClusterFeatures.HistoryLevel)]
-    [InlineData(ClusterFeatures.HistoryLevel - 1)]
-    public Task A_disk_of_a_lost_cluster_is_rejected_and_stays_unchanged(int lostLevel) =>
+    [Fact]
+    public Task A_disk_of_a_lost_cluster_is_rejected_and_stays_unchanged() =>
         SimulateAsync(async () =>
         {
-            var lost = await LostClusterAsync(lostLevel);
+            var lost = await LostClusterAsync();
             var cluster = await StartAsync();
             cluster.Kill(3);
             var own = cluster.DiskOf(3);
@@ -88,32 +84,6 @@ public sealed class OtherHistoryTests
 
             Assert.Empty(cluster[1].Node.Network!.Connected);
             await AssertRejectedAsync(cluster, Learner, OtherOrigin);
-        });
-
-    [Fact]
-    public Task An_upgrade_starts_the_lineage_and_a_broker_that_was_down_catches_up() =>
-        SimulateAsync(async () =>
-        {
-            var cluster = await StartAsync(ClusterFeatures.HistoryLevel - 1);
-            cluster.FormatLevelMax = ClusterFeatures.HistoryLevel;
-            foreach (var id in new[] { 1, 2 })
-            {
-                await cluster.StopAsync(id);
-                await cluster.StartAllAsync(id);
-            }
-
-            await cluster.StartAllAsync(Learner);
-            cluster.Kill(Learner);
-            Assert.False(cluster.DiskOf(Learner).FileExists(LineageFile.Path));
-            await cluster.StopAsync(3);
-            await cluster.StartAllAsync(3);
-            await cluster.DecideAsync(static machine => machine.DecideRaiseFormatLevel());
-            await cluster.StopAsync(3);
-            await cluster.StartAllAsync(3);
-            await cluster.StartAllAsync(Learner);
-
-            Assert.True(cluster.Image(Learner).Lineage.Length >= 2);
-            Assert.True(cluster.DiskOf(Learner).FileExists(LineageFile.Path));
         });
 
     [Theory]
@@ -277,18 +247,16 @@ public sealed class OtherHistoryTests
             Assert.True(cluster.Image(1).Lineage.Continues(cluster.Image(3).Lineage));
         });
 
-    private static async Task<ScenarioCluster> StartAsync(int formatLevelMax = ClusterFeatures.FormatLevelMax)
+    private static async Task<ScenarioCluster> StartAsync()
     {
-        var cluster = new ScenarioCluster(3) { ClusterId = ClusterId, FormatLevelMax = formatLevelMax };
+        var cluster = new ScenarioCluster(3) { ClusterId = ClusterId };
         await cluster.StartAllAsync(1, 2, 3);
         return cluster;
     }
 
-    private static async Task<Dictionary<int, SimulatedDisk>> LostClusterAsync(
-        int level = ClusterFeatures.FormatLevelMax
-    )
+    private static async Task<Dictionary<int, SimulatedDisk>> LostClusterAsync()
     {
-        var cluster = await StartAsync(level);
+        var cluster = await StartAsync();
         await cluster.CreateAsync("lost", 1, 2, 3);
         cluster.Kill(1, 2, 3);
         return Enumerable.Range(1, 3).ToDictionary(static id => id, cluster.DiskOf);

@@ -1,5 +1,4 @@
 using System.Net;
-using RaftLog.Configs;
 using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Cluster.Health;
 using RaftLog.Server.Observability;
@@ -105,21 +104,12 @@ public sealed class RestartLeaseTests
             Assert.NotEqual(Ok, await PutAsync(cluster[1]));
         });
 
-    [Fact]
-    public Task Below_its_format_level_a_request_for_the_lease_is_only_a_check() =>
-        SimulateAsync(async () =>
-        {
-            var cluster = await RestartableClusterAsync(ClusterFeatures.RestartLeaseLevel - 1);
-
-            Assert.Equal((Ok, Ok), (await PutAsync(cluster[1]), await PutAsync(cluster[2])));
-        });
-
     private static string HeldBy(int id) => $"not now\nbroker {id} holds the restart lease, and may stop at any time\n";
 
     /// <summary>Every broker passes its check, which shows that a GET reserves nothing.</summary>
-    private static async Task<ScenarioCluster> RestartableClusterAsync(int formatLevel = ClusterFeatures.FormatLevelMax)
+    private static async Task<ScenarioCluster> RestartableClusterAsync()
     {
-        var cluster = await ScenarioCluster.FormedAsync(3, formatLevel, hasLongTimeouts: true);
+        var cluster = await ScenarioCluster.FormedAsync(3, hasLongTimeouts: true);
         foreach (var id in Ids)
             await EventuallyAsync(async () => await GetAsync(cluster[id]) == Ok);
         return cluster;

@@ -245,18 +245,6 @@ public sealed class StandbyTests
             );
         });
 
-    [Fact]
-    public Task No_checkpoint_time_is_stored_while_a_broker_may_not_read_it() =>
-        SimulateAsync(async () =>
-        {
-            var (_, standby) = await StartMirrorAsync(ClusterFeatures.MirrorCheckpointLevel - 1);
-            var first = await ReadCheckpointAsync(standby);
-
-            await EventuallyAsync(async () => await ReadCheckpointAsync(standby) > first);
-
-            Assert.Null(standby.Image(1).Mirrors["primary"].CheckpointAtMs);
-        });
-
     [Theory]
     [InlineData("orders")]
     [InlineData("__consumer_offsets")]
@@ -418,7 +406,6 @@ public sealed class StandbyTests
 
     /// <summary>Completes at the first checkpoint, which has one record, and offset 0 in the last partition.</summary>
     private static async Task<(ScenarioCluster Primary, ScenarioCluster Standby)> StartMirrorAsync(
-        int formatLevel = ClusterFeatures.FormatLevelMax,
         int partitions = 1,
         string? clusterId = null
     )
@@ -428,7 +415,7 @@ public sealed class StandbyTests
         await primary.Operator.CreateTopicAsync(Orders.Topic, partitions, replicas: 1);
         await primary.ProduceAsync(Orders.Topic);
         await primary.Operator.CommitAsync(Group, new(Orders.Topic, partitions - 1), 0);
-        var standby = new ScenarioCluster(3, source: primary) { FormatLevelMax = formatLevel };
+        var standby = new ScenarioCluster(3, source: primary);
         await Task.WhenAll(
             Enumerable
                 .Range(1, 3)

@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -13,8 +12,7 @@ public sealed class TopicLifecycleTests
     public Task A_leaderless_partition_does_not_block_changes_to_other_topics() =>
         SimulateAsync(async () =>
         {
-            // Without witnesses, two replicas need each other.
-            var cluster = await ScenarioCluster.FormedAsync(3, formatLevelMax: 1, hasLongTimeouts: true);
+            var cluster = await ScenarioCluster.FormedAsync(3, hasLongTimeouts: true);
             var controller = await cluster.ControllerAsync();
             var away = controller == 3 ? 2 : 3;
             var metadata = cluster[controller].Member.Metadata;
@@ -84,61 +82,5 @@ public sealed class TopicLifecycleTests
             Assert.All(wanted, text =>
                 Assert.Single(cluster.Log.Lines, line => line.Contains(text, StringComparison.Ordinal))
             );
-        });
-
-    [Fact]
-    public Task Compaction_below_its_format_level_reports_the_fallback_once() =>
-        SimulateAsync(async () =>
-        {
-            var cluster = await ScenarioCluster.FormedAsync(1, ClusterFeatures.CompactionLevel - 1);
-            using var client = cluster[1].Connect();
-
-            await client.CreateTopicAsync("plain");
-            await client.CreateTopicAsync("latest", configs: ("cleanup.policy", "compact"));
-            await AlterAsync("plain", "segment.bytes", "2000000");
-            Assert.Empty(Warnings("plain"));
-            await AlterAsync("plain", "cleanup.policy", "compact,delete");
-            await AlterAsync("plain", "segment.bytes", "3000000");
-
-            Assert.Contains("every record is kept", Assert.Single(Warnings("latest")), StringComparison.Ordinal);
-            Assert.Contains(
-                "old records are deleted by retention.ms",
-                Assert.Single(Warnings("plain")),
-                StringComparison.Ordinal
-            );
-
-            IEnumerable<string> Warnings(string topic) =>
-                cluster.Log.Lines.Where(l => l.Contains($"Compaction of topic {topic} (", StringComparison.Ordinal));
-
-            async Task AlterAsync(string topic, string name, string value)
-            {
-                var response = await client.RoundTripAsync<
-                    IncrementalAlterConfigsRequest,
-                    IncrementalAlterConfigsResponse
-                >(
-                    new IncrementalAlterConfigsRequest
-                    {
-                        Resources =
-                        [
-                            new()
-                            {
-                                ResourceType = 2,
-                                ResourceName = topic,
-                                Configs =
-                                [
-                                    new()
-                                    {
-                                        Name = name,
-                                        ConfigOperation = 0,
-                                        Value = value,
-                                    },
-                                ],
-                            },
-                        ],
-                    },
-                    1
-                );
-                Assert.Equal(ErrorCode.None, Assert.Single(response.Responses).ErrorCode);
-            }
         });
 }

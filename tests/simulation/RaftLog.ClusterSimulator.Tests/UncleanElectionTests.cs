@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -157,25 +156,9 @@ public sealed class UncleanElectionTests
             );
         });
 
-    [Fact]
-    public Task A_broker_of_an_older_release_is_named_in_the_response() =>
-        SimulateAsync(async () =>
-        {
-            var cluster = new ScenarioCluster(3) { FormatLevelMax = ClusterFeatures.UncleanElectionLevel - 1 };
-            await cluster.StartAllAsync(1, 2, 3);
-            await cluster.CreateAsync(Orders.Topic, 1, 3);
-            Assert.Equal(ErrorCode.ElectionNotNeeded, (await ElectAsync(cluster)).Error);
-            await cluster.LoseAsync(3);
-
-            var (error, message) = await ElectAsync(cluster);
-
-            Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, error);
-            Assert.Contains("First upgrade or unregister these brokers: ", message, StringComparison.Ordinal);
-        });
-
     private static async Task<ScenarioCluster> WithRecordsAsync(int count)
     {
-        var cluster = new ScenarioCluster(3) { FormatLevelMax = ClusterFeatures.UncleanElectionLevel };
+        var cluster = new ScenarioCluster(3);
         await cluster.StartAllAsync(1, 2, 3);
         await cluster.StartAllAsync(7, 8);
         await cluster.CreateAsync(Orders.Topic, 1, 7, 8);

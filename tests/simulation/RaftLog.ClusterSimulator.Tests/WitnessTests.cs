@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -142,25 +141,6 @@ public sealed class WitnessTests
             await cluster.StartAsync(2);
             Assert.Single(cluster[2].Node.Host.Witnesses.Partitions);
             Assert.Empty(cluster[2].Node.Host.Partitions);
-        });
-
-    [Fact]
-    public Task Partitions_of_an_earlier_release_get_their_witnesses_once_every_broker_is_upgraded() =>
-        SimulateAsync(async () =>
-        {
-            var cluster = await ScenarioCluster.FormedAsync(3, formatLevelMax: 1);
-            await cluster.CreateAsync("orders", 1, 2);
-            cluster.FormatLevelMax = ClusterFeatures.WitnessLevel;
-            for (var id = 1; id <= 3; id++)
-            {
-                Assert.All(cluster.Brokers, static b =>
-                    Assert.True(b.Member.Metadata.Image.TopicsByName["orders"].Partitions[0].LacksWitness)
-                );
-                await cluster.StopAsync(id);
-                await cluster.StartAsync(id);
-            }
-
-            await EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
         });
 
     /// <summary>

@@ -1,5 +1,3 @@
-using RaftLog.Configs;
-
 namespace RaftLog.Cli.Clusters.Maintenance;
 
 /// <summary><c>raftlog cluster restart-check</c></summary>
@@ -48,10 +46,6 @@ internal sealed class ClusterRestartCheck : Verb
         var results = Check(last);
         run.Output.List("RestartCheck", results.Select(static each => each.ToRow()), "No broker has registered yet.");
         run.Terminal.WriteLines(results.SelectMany(static each => each.Warnings));
-        if (leaseFor is not null && !last.RequireStatus().HasRestartLease)
-            run.Terminal.WriteLines(
-                $"warning: Only the check ran, because the restart lease needs format level {ClusterFeatures.RestartLeaseLevel}. Restart one broker at a time."
-            );
         if (results.Exists(static each => !each.IsSafe))
             run.ExitCode = ExitCode.Failed;
 

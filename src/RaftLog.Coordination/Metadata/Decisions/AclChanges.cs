@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Protocol;
 
@@ -36,7 +35,7 @@ internal static class AclChanges
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
         foreach (var acl in acls)
         {
-            var problem = Check(image, acl);
+            var problem = Check(acl);
             results.Add(problem);
             if (problem.Error == ErrorCode.None && known.Add(acl))
                 records.Add(new AddAclRecord(acl));
@@ -94,10 +93,8 @@ internal static class AclChanges
             new([], [.. Enumerable.Repeat(new AclDeleteResult([], ErrorCode.InvalidRequest, message), filters.Length)]);
     }
 
-    private static AclCreateResult Check(MetadataImage image, StandardAcl acl)
+    private static AclCreateResult Check(StandardAcl acl)
     {
-        if (image.CheckFormatLevel(ClusterFeatures.AclsLevel, "An ACL") is { } tooEarly)
-            return new(ErrorCode.UnsupportedVersion, tooEarly);
         if (acl.Resource == AclResource.Cluster && acl.Name != StandardAcl.ClusterName)
             return Rejected($"The only valid name for the CLUSTER resource is {StandardAcl.ClusterName}");
         if (acl.Name.Length == 0)

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
@@ -19,8 +18,6 @@ public static class BackupDecisions
     public static Decision<bool> RecordRollback(MetadataImage image, Guid id, long nowMs)
     {
         var recovery = ClusterDecisions.RecordRecovery(image, id, nowMs);
-        if (image.FormatLevel < ClusterFeatures.BranchLevel)
-            return new(recovery, false);
         var branches =
             from topic in image.TopicsByName.Values
             from partition in topic.Partitions
@@ -28,15 +25,9 @@ public static class BackupDecisions
         return new([.. recovery, new BranchesRecord([.. branches])], true);
     }
 
-    /// <summary>
-    /// Returns the error message for an operation on histories in a cluster that does not have them yet.
-    /// </summary>
-    public static string NeedsHistoryLevel(MetadataImage image) =>
-        image.NeedsFormatLevel(ClusterFeatures.HistoryLevel, "This operation");
-
-    /// <summary>Gives the cluster its backup id, unless it has one or some broker cannot read catalogs.</summary>
+    /// <summary>Gives the cluster its backup id, unless it has one.</summary>
     public static Decision<bool> Begin(MetadataImage image, string id) =>
-        Replace(image.Backup is null && image.FormatLevel >= ClusterFeatures.TieringLevel ? new BackupImage(id) : null);
+        Replace(image.Backup is null ? new BackupImage(id) : null);
 
     /// <summary>Commits the next revision of the history.</summary>
     public static Decision<bool> Revise(MetadataImage image, BackupImage seen, Guid token) =>
@@ -153,10 +144,7 @@ public static class BackupDecisions
         };
 
     private static BackupImage? Current(MetadataImage image, BackupImage seen) =>
-        image is { FormatLevel: >= ClusterFeatures.HistoryLevel, Backup: { } backup }
-        && (backup.Id, backup.Revision) == (seen.Id, seen.Revision)
-            ? backup
-            : null;
+        image.Backup is { } backup && (backup.Id, backup.Revision) == (seen.Id, seen.Revision) ? backup : null;
 
     private static Decision<bool> Replace(BackupImage? next) =>
         new(next is null ? [] : [new BackupRecord(next)], next is not null);

@@ -31,9 +31,7 @@ public static class ClusterDecisions
             NodeId.None,
             Math.Max(image.NextProducerId + ProducerIdStep, nowMs * 1000)
         );
-        return image.FormatLevel < ClusterFeatures.BranchLevel
-            ? [skip]
-            : [skip, new RecoveryRecord(id), .. RecordRecoveryTime(image, image.TopicsByName.Values, nowMs)];
+        return [skip, new RecoveryRecord(id), .. RecordRecoveryTime(image, image.TopicsByName.Values, nowMs)];
     }
 
     /// <summary>
@@ -49,7 +47,7 @@ public static class ClusterDecisions
         var topics = recovered.DistinctBy(static topic => topic.Id).ToList();
         var hasOffsets = topics.Exists(static topic => topic.Name == TopicNames.ConsumerOffsets);
         return from topic in hasOffsets ? image.TopicsByName.Values : topics
-            where !topic.IsInternal && image.FormatLevel >= ClusterFeatures.RecoveryTimeLevel
+            where !topic.IsInternal
             select new TopicRecoveryRecord(topic.Id, nowMs);
     }
 
@@ -66,9 +64,7 @@ public static class ClusterDecisions
         [
             new FormatLevelRecord(formatLevelMax)
             {
-                ReplicatesByDefault =
-                    formatLevelMax >= ClusterFeatures.ReplicatedDefaultLevel
-                    && voters.Count >= BrokerConfigs.ReplicatedDefaultFactor,
+                ReplicatesByDefault = voters.Count >= BrokerConfigs.ReplicatedDefaultFactor,
             },
             new FeatureLevelRecord(
                 ClusterFeatures.MetadataVersion,
@@ -80,23 +76,17 @@ public static class ClusterDecisions
                 ClusterFeatures.GroupVersionLevel,
                 image.FeaturesEpoch + 2
             ),
+            new FeatureLevelRecord(
+                ClusterFeatures.TransactionVersion,
+                ClusterFeatures.TransactionVersionLevel,
+                image.FeaturesEpoch + 3
+            ),
+            new FeatureLevelRecord(
+                ClusterFeatures.ShareVersion,
+                ClusterFeatures.ShareVersionLevel,
+                image.FeaturesEpoch + 4
+            ),
         ];
-        if (formatLevelMax >= ClusterFeatures.TransactionsLevel)
-            records = records.Add(
-                new FeatureLevelRecord(
-                    ClusterFeatures.TransactionVersion,
-                    ClusterFeatures.TransactionVersionLevel,
-                    image.FeaturesEpoch + 3
-                )
-            );
-        if (formatLevelMax >= ClusterFeatures.SharesLevel)
-            records = records.Add(
-                new FeatureLevelRecord(
-                    ClusterFeatures.ShareVersion,
-                    ClusterFeatures.ShareVersionLevel,
-                    image.FeaturesEpoch + 4
-                )
-            );
         return new(voters.IsEmpty ? records : records.Add(new MetadataVotersRecord(voters)), MetadataResult.Done);
     }
 
@@ -133,8 +123,7 @@ public static class ClusterDecisions
                 );
             }
 
-            if (image.FormatLevel >= ClusterFeatures.ReplacedDirectoriesLevel)
-                records.Add(new ReplacedDirectoryRecord(known.Id, known.NodeUuid));
+            records.Add(new ReplacedDirectoryRecord(known.Id, known.NodeUuid));
         }
 
         if (known is null || !Same(known, broker))
@@ -216,11 +205,7 @@ public static class ClusterDecisions
     {
         var formatLevel = updates.FirstOrDefault(static update => update.Name == ClusterFeatures.FormatLevelFeature);
         var results = updates
-            .Select(update =>
-                update == formatLevel
-                    ? CheckFormatLevel(image, update)
-                    : CheckFeature(image with { FormatLevel = Math.Max(image.FormatLevel, formatLevel.Level) }, update)
-            )
+            .Select(update => update == formatLevel ? CheckFormatLevel(image, update) : CheckFeature(update))
             .ToImmutableArray();
         // KIP-584: features are finalized together or not at all.
         if (validateOnly || results.Any(static result => result.Error != ErrorCode.None))
@@ -232,7 +217,8 @@ public static class ClusterDecisions
         return new([.. RaiseFormatLevel(image, formatLevel.Level), .. records], results);
     }
 
-    internal static ImmutableArray<MetadataRecord> RaiseFormatLevel(MetadataImage image, int level) =>
+    /// <summary>Returns the record that raises the format level; none if the cluster has reached that level.</summary>
+    public static ImmutableArray<MetadataRecord> RaiseFormatLevel(MetadataImage image, int level) =>
         level > image.FormatLevel ? [new FormatLevelRecord(level)] : [];
 
     private static FeatureUpdateResult CheckFormatLevel(MetadataImage image, FeatureUpdate update) =>
@@ -242,16 +228,8 @@ public static class ClusterDecisions
             ? Invalid(update, image.NeedsFormatLevel(update.Level, "the update"))
         : new(update.Name);
 
-    private static FeatureUpdateResult CheckFeature(MetadataImage image, FeatureUpdate update)
+    private static FeatureUpdateResult CheckFeature(FeatureUpdate update)
     {
-        var formatLevel = update.Name switch
-        {
-            ClusterFeatures.TransactionVersion => ClusterFeatures.TransactionsLevel,
-            ClusterFeatures.ShareVersion => ClusterFeatures.SharesLevel,
-            _ => 0,
-        };
-        if (update.Level > 0 && image.CheckFormatLevel(formatLevel, "the feature") is { } tooEarly)
-            return Invalid(update, tooEarly);
         foreach (var feature in ClusterFeatures.Supported)
         {
             if (feature.Name != update.Name)

@@ -189,7 +189,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
             return
                 (
                     TopicConfigRules.Check(after, topic.IsInternal)
-                    ?? TieringConfigRules.Check(image, lookup, topic.Configs, after)
+                    ?? TieringConfigRules.Check(lookup, topic.Configs, after)
                 )
                     is { } wrongTopic
                 ? Reject(target, ErrorCode.InvalidConfig, wrongTopic)

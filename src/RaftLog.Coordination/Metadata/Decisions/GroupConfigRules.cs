@@ -14,8 +14,6 @@ internal sealed class GroupConfigRules(MetadataImage image, ConfigLookup lookup)
     {
         if (groupId.Length == 0)
             return "Groups have no default resource. Name a group, or set the broker config with the prefix 'group.'.";
-        if (image.CheckFormatLevel(ClusterFeatures.SharesLevel, "A group config") is { } tooEarly)
-            return tooEarly;
         return image.GroupConfigs.Count + pendingRecords >= GroupsMax && !image.GroupConfigs.ContainsKey(groupId)
             ? $"The cluster has reached its limit of {GroupsMax} groups with configs. Delete the configs of unused groups."
             : null;

@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
@@ -6,7 +5,7 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 /// <summary>The controller's decisions for the <see cref="Lineage"/>.</summary>
 public static class LineageDecisions
 {
-    /// <summary>Adds a random id to an accepted registration, unless some broker cannot read the record.</summary>
+    /// <summary>Adds a random id to an accepted registration.</summary>
     public static Decision<MetadataResult> Extend(
         MetadataImage image,
         Decision<MetadataResult> registration,
@@ -24,10 +23,8 @@ public static class LineageDecisions
             : decision;
 
     private static Decision<TResult> WithId<TResult>(MetadataImage image, Decision<TResult> decision, long id) =>
-        MetadataReplay.Apply(image, decision.Records).FormatLevel >= ClusterFeatures.HistoryLevel
-            ? decision with
-            {
-                Records = [.. decision.Records, new ExtendLineageRecord(new(image.Lineage.Length + 1, [id]))],
-            }
-            : decision;
+        decision with
+        {
+            Records = [.. decision.Records, new ExtendLineageRecord(new(image.Lineage.Length + 1, [id]))],
+        };
 }

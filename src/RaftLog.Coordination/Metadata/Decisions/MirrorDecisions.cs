@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Protocol;
 
@@ -8,19 +7,14 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 public static class MirrorDecisions
 {
     /// <summary>Adds a mirror, or replaces its settings and resumes it. Its checkpoint may lack new topics.</summary>
-    public static Decision<MetadataResult> Start(MetadataImage image, MirrorImage mirror)
-    {
-        if (image.CheckFormatLevel(ClusterFeatures.MirrorLevel, "Mirroring") is { } tooEarly)
-            return Reject(tooEarly);
-        return
-            image.Mirrors.TryGetValue(mirror.Source, out var earlier)
-            && earlier.ClusterId != mirror.ClusterId
-            && image.TopicsOfMirror(mirror.Source).Any(static topic => topic.IsMirrored)
+    public static Decision<MetadataResult> Start(MetadataImage image, MirrorImage mirror) =>
+        image.Mirrors.TryGetValue(mirror.Source, out var earlier)
+        && earlier.ClusterId != mirror.ClusterId
+        && image.TopicsOfMirror(mirror.Source).Any(static topic => topic.IsMirrored)
             ? Reject(
                 $"Source '{mirror.Source}' is now cluster {mirror.ClusterId}, but its mirrored topics come from cluster {earlier.ClusterId}. Correct its bootstrapServers, or promote those topics with --force."
             )
             : new([new SetMirrorRecord(mirror with { IsStopped = false, CheckpointAtMs = null })], MetadataResult.Done);
-    }
 
     /// <summary>Pauses a mirror. Its topics stay read-only, and are not created again if they are deleted.</summary>
     public static Decision<MetadataResult> Stop(MetadataImage image, string source) =>
@@ -34,9 +28,7 @@ public static class MirrorDecisions
     /// <summary>Stores the time of a checkpoint, unless the mirror's selection has changed meanwhile.</summary>
     public static Decision<MetadataResult> StoreCheckpoint(MetadataImage image, MirrorImage mirror, long atMs) =>
         new(
-            image.FormatLevel >= ClusterFeatures.MirrorCheckpointLevel
-            && image.Mirrors.GetValueOrDefault(mirror.Source) is { } current
-            && current.HasSelectionOf(mirror)
+            image.Mirrors.GetValueOrDefault(mirror.Source) is { } current && current.HasSelectionOf(mirror)
                 ? [new SetMirrorRecord(current with { CheckpointAtMs = atMs })]
                 : [],
             MetadataResult.Done

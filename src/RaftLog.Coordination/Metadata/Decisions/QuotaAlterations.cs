@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Protocol;
 
@@ -19,7 +18,7 @@ internal static class QuotaAlterations
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
         foreach (var rows in alterations.GroupBy(static row => row.Entity))
         {
-            var (error, message) = Check(image, [.. rows]);
+            var (error, message) = Check([.. rows]);
             results.Add(new(rows.Key, error, message));
             if (error == ErrorCode.None && RecordOf(image, rows.Single()) is { } record)
                 records.Add(record);
@@ -41,10 +40,8 @@ internal static class QuotaAlterations
         return changes.IsEmpty ? null : new(row.Entity, changes);
     }
 
-    private static (ErrorCode Error, string? Message) Check(MetadataImage image, ImmutableArray<QuotaAlteration> rows)
+    private static (ErrorCode Error, string? Message) Check(ImmutableArray<QuotaAlteration> rows)
     {
-        if (image.CheckFormatLevel(ClusterFeatures.AclsLevel, "A quota") is { } tooEarly)
-            return (ErrorCode.UnsupportedVersion, tooEarly);
         if (rows[0].Entity.Parts == 0)
             return (ErrorCode.InvalidRequest, "Invalid empty client quota entity");
         var isRepeated =

@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -22,8 +21,6 @@ public static class RestartLease
     /// <summary>Grants the lease, or renews it for its holder.</summary>
     public static Decision<MetadataResult> Grant(MetadataImage image, NodeId broker)
     {
-        if (image.CheckFormatLevel(ClusterFeatures.RestartLeaseLevel, "The restart lease") is { } tooEarly)
-            return new([], new(ErrorCode.UnsupportedVersion, tooEarly));
         if (!image.TryGetBroker(broker, out _))
             return ClusterDecisions.NotRegistered(broker);
         return FindConflict(image, broker) is { } conflict

@@ -124,8 +124,7 @@ public static class RestoreDecisions
             var (deleted, results) = machine.DecideDeleteTopics([new TopicToDelete(null, id)]);
             if (results[0] is { Error: not ErrorCode.None } failed)
                 return Reject(failed.Error, $"The existing topic cannot be replaced: {failed.Message}");
-            ImmutableArray<int> kept =
-                machine.Image.FormatLevel >= ClusterFeatures.ReconciliationLevel ? [.. notUploaded] : [];
+            ImmutableArray<int> kept = [.. notUploaded];
             records.AddRange(
                 deleted.Select(each => each is DeleteTopicRecord topic ? topic with { KeptPartitions = kept } : each)
             );
@@ -168,7 +167,7 @@ public static class RestoreDecisions
     {
         var image = MetadataReplay.Apply(machine.Image, records);
         if (image.Backup is not { Revision.Number: > 0 } backup)
-            return Reject(ErrorCode.UnsupportedVersion, BackupDecisions.NeedsHistoryLevel(image));
+            return Reject(ErrorCode.NotController, "The controller has not uploaded the metadata yet. Retry.");
         records.Add(new BackupRecord(amend(WithTopics(BackupDecisions.WithCounts(backup, image), order))));
 
         var own = DefaultsOf(lookup, image);
@@ -196,7 +195,7 @@ public static class RestoreDecisions
             image = MetadataReplay.Apply(image, created);
         }
 
-        if (image.FormatLevel >= ClusterFeatures.BranchLevel && !order.Branches.IsEmpty)
+        if (!order.Branches.IsEmpty)
             records.Add(new BranchesRecord(order.Branches));
         var restored = order.Topics.Select(topic => image.TopicsById[topic.Id]);
         records.AddRange(ClusterDecisions.RecordRecoveryTime(image, restored, order.NowMs));

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Protocol;
 
@@ -48,8 +47,6 @@ internal static class ScramAlterations
 
     private static (ErrorCode Error, string? Message) Check(MetadataImage image, ScramAlteration row)
     {
-        if (image.CheckFormatLevel(ClusterFeatures.UsersLevel, "A SCRAM user") is { } tooEarly)
-            return (ErrorCode.UnsupportedVersion, tooEarly);
         if (row.User.Length == 0)
             return (ErrorCode.UnacceptableCredential, "Username must not be empty");
         if (row.Mechanism is not (ScramMechanism.Sha256 or ScramMechanism.Sha512))

@@ -9,7 +9,6 @@ internal static class TieringConfigRules
 {
     /// <summary>Returns the error message, or null.</summary>
     public static string? Check(
-        MetadataImage image,
         ConfigLookup lookup,
         ImmutableSortedDictionary<string, string> before,
         ImmutableSortedDictionary<string, string> after
@@ -27,8 +26,7 @@ internal static class TieringConfigRules
             return null;
         if (!wasEnabled && !lookup.HasObjectStore)
             return $"Invalid value true for configuration {TopicConfigs.RemoteStorageEnable}: Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage. Set tiering.url on every broker.";
-        return image.CheckFormatLevel(ClusterFeatures.TieringLevel, TopicConfigs.RemoteStorageEnable)
-            ?? CheckLocal(after, TopicConfigs.LocalRetentionMs, TopicConfigs.RetentionMs)
+        return CheckLocal(after, TopicConfigs.LocalRetentionMs, TopicConfigs.RetentionMs)
             ?? CheckLocal(after, TopicConfigs.LocalRetentionBytes, TopicConfigs.RetentionBytes);
     }
 

@@ -140,7 +140,7 @@ internal sealed class TopicCreation(
         foreach (var (name, value) in topic.Configs)
             configs[name] = value!;
         return TopicConfigRules.Check(configs.ToImmutable(), TopicNames.IsInternal(topic.Name))
-            ?? TieringConfigRules.Check(_image, lookup, MetadataImage.NoConfigs, configs.ToImmutable());
+            ?? TieringConfigRules.Check(lookup, MetadataImage.NoConfigs, configs.ToImmutable());
     }
 
     /// <summary>A replication factor that no operator has chosen is lowered as far as the creation needs.</summary>
@@ -275,11 +275,9 @@ internal sealed class TopicCreation(
         {
             Name = topic.Name,
             TopicId = topic.Id,
-            Message =
-                _image.FormatLevel >= ClusterFeatures.WitnessLevel
-                && created.Partitions.Any(static partition => partition.LacksWitness)
-                    ? MetadataErrorMessages.NoWitness(created.ReplicationFactor)
-                    : null,
+            Message = created.Partitions.Any(static partition => partition.LacksWitness)
+                ? MetadataErrorMessages.NoWitness(created.ReplicationFactor)
+                : null,
             Partitions = partitions.Length,
             ReplicationFactor = created.ReplicationFactor,
             Configs = _describer.DescribeTopic(_image, created),

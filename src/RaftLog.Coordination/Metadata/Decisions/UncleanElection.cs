@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -20,8 +19,6 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey,
         RaftGroupId,
         (PartitionImage Partition, PartitionSurvivor Survivor, LogIndex LastIndex, Branch Branch)
     > _chosen = [];
-
-    private bool IsSupportedByAllBrokers => image.FormatLevel >= ClusterFeatures.UncleanElectionLevel;
 
     public Decision<ImmutableArray<ElectionResult>> Decide(ImmutableArray<(string Topic, int Partition)> partitions)
     {
@@ -50,10 +47,8 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey,
     {
         var group = topic.GroupOf(partition.Index);
         var logs = _logs[group].ToList();
-        if (logs.Exists(static log => log.IsLeader) || (!IsSupportedByAllBrokers && HasReportedLeader(partition)))
+        if (logs.Exists(static log => log.IsLeader))
             return Reject(LeaderElection.NotNeeded, ErrorCode.ElectionNotNeeded);
-        if (image.CheckFormatLevel(ClusterFeatures.UncleanElectionLevel, "An unclean election") is { } tooEarly)
-            return Reject(tooEarly);
         if (FindBlocker(partition, logs) is { } blocker)
             return Postpone(blocker);
         if (BestOf(logs) is not { } best)
@@ -79,8 +74,8 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey,
                     + "or name the partition to discard all its records."
             );
 
-        // Exclude voters that are refilling a lost log, because a broker of release 0.1.0 does not count their votes.
-        // Wrongly predicting that an ordinary election can succeed would keep the partition offline permanently.
+        // Wrongly predicting that an ordinary election can succeed would keep the partition offline permanently, so the
+        // forecast does not count on voters that are refilling a lost log.
         if (ElectionForecast.CanElectLeader(logs.FindAll(static log => !log.IsRefilling), partition.State))
             return Postpone(
                 "A majority of the partition's voters is available and can elect a leader without data loss."
@@ -205,8 +200,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey,
                 )),
             ])
         );
-        if (image.FormatLevel >= ClusterFeatures.BranchLevel)
-            records.Add(new BranchesRecord([.. _chosen.Select(static row => (row.Key, row.Value.Branch))]));
+        records.Add(new BranchesRecord([.. _chosen.Select(static row => (row.Key, row.Value.Branch))]));
         var topics = _chosen.Keys.Select(group => image.TopicsById[group.TopicId]);
         records.AddRange(ClusterDecisions.RecordRecoveryTime(image, topics, survey.NowMs));
 
@@ -240,14 +234,6 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey,
             ConfigurationIndex = lastIndex + 1,
             ReportNumber = 0,
         };
-
-    /// <summary>
-    /// Estimates from the last report whether the partition has a leader. Used in clusters with older releases, which
-    /// are not surveyed.
-    /// </summary>
-    private bool HasReportedLeader(PartitionImage partition) =>
-        IsLive(partition.Leader)
-        && partition.State.Voters.Count(voter => IsLive(voter.Node)) > partition.State.Voters.Length / 2;
 
     private bool IsLive(NodeId node) => image.TryGetBroker(node, out var broker) && !broker.IsFenced;
 }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using RaftLog.Configs;
 using RaftLog.Primitives;
 
 namespace RaftLog.Coordination.Metadata.Decisions;
@@ -82,8 +81,7 @@ internal sealed class WitnessPlacement
         );
     }
 
-    private bool NeedsWitness(ImmutableArray<ReplicaIdentity> copies) =>
-        copies.Length % 2 == 0 && _image.FormatLevel >= ClusterFeatures.WitnessLevel;
+    private static bool NeedsWitness(ImmutableArray<ReplicaIdentity> copies) => copies.Length % 2 == 0;
 
     private bool IsLive(int broker) => _image.Brokers.GetValueOrDefault(broker) is { IsFenced: false };
 

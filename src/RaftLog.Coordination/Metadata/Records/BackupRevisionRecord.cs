@@ -1,6 +1,6 @@
 namespace RaftLog.Coordination.Metadata.Records;
 
-/// <summary>Replaces the revision of the cluster's <see cref="BackupImage"/>. Needs format level 7.</summary>
+/// <summary>Replaces the revision of the cluster's <see cref="BackupImage"/>.</summary>
 /// <param name="Revision">The new value.</param>
 public sealed record BackupRevisionRecord(BackupRevision Revision) : MetadataRecord
 {

@@ -39,7 +39,7 @@ public sealed record FenceBrokerRecord(NodeId Node, bool IsFenced) : MetadataRec
     public override MetadataRecordType Type => MetadataRecordType.FenceBroker;
 }
 
-/// <summary>Records that another data directory has taken over a broker id. Needs format level 10.</summary>
+/// <summary>Records that another data directory has taken over a broker id.</summary>
 /// <param name="Node">The broker id.</param>
 /// <param name="NodeUuid">The uuid of the directory that has lost the id.</param>
 public sealed record ReplacedDirectoryRecord(NodeId Node, Guid NodeUuid) : MetadataRecord
@@ -48,7 +48,7 @@ public sealed record ReplacedDirectoryRecord(NodeId Node, Guid NodeUuid) : Metad
     public override MetadataRecordType Type => MetadataRecordType.ReplacedDirectory;
 }
 
-/// <summary>Grants, renews or ends the restart lease. Needs format level 10.</summary>
+/// <summary>Grants, renews or ends the restart lease.</summary>
 /// <param name="Holder">The broker that may stop; <see cref="NodeId.None"/> to end the lease.</param>
 public sealed record RestartLeaseRecord(NodeId Holder) : MetadataRecord
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Coordination.Metadata.Records;
 
-/// <summary>Appends ids to the image's <see cref="Lineage"/>. Needs format level 7.</summary>
+/// <summary>Appends ids to the image's <see cref="Lineage"/>.</summary>
 /// <param name="Added">The ids to append, and the length afterwards.</param>
 public sealed record ExtendLineageRecord(Lineage Added) : MetadataRecord
 {

@@ -35,7 +35,7 @@ public readonly record struct SurvivorRow(RaftGroupId Group, PartitionSurvivor S
 
 /// <summary>
 /// Records unclean elections: each partition has permanently lost its majority and recovers from one replica (ADR
-/// 0013). Requires <see cref="Configs.ClusterFeatures.UncleanElectionLevel"/>.
+/// 0013).
 /// </summary>
 /// <param name="Rows">Existing partitions, without duplicates.</param>
 public sealed record SurvivorsRecord(ImmutableArray<SurvivorRow> Rows) : MetadataRecord

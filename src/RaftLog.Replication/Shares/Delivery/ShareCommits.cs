@@ -31,9 +31,9 @@ internal sealed class ShareCommits(ReplicatedLog log, ReplicatedCommands command
     internal void Await(ShareReply reply) => _unproposed.Add(reply);
 
     /// <summary>Proposes all updates as one command.</summary>
-    internal void Propose(long lastEpoch, bool usesVersion2)
+    internal void Propose(long lastEpoch)
     {
-        var command = new ShareCommand(IsCheckpoint: false, lastEpoch, _updates) { UsesVersion2 = usesVersion2 };
+        var command = new ShareCommand(IsCheckpoint: false, lastEpoch, _updates);
         var index = _updates.Count == 0 ? LastIndex : commands.TryPropose(command.ToBytes());
         IsStalled = index is null;
         if (index is null)

@@ -211,7 +211,7 @@ internal sealed class ShareLeader : IDisposable
                 Commits.Add(group.State.TakeUpdate());
         }
 
-        Commits.Propose(_lastEpoch, _groups.Values.Any(static group => group.State.Settings.StoresFailures));
+        Commits.Propose(_lastEpoch);
         if (Commits.IsStalled)
             return;
         foreach (var group in Active.Groups)

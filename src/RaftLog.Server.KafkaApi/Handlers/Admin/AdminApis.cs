@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.Configs;
 using RaftLog.Protocol;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.KafkaApi.Forwarding;
@@ -23,7 +22,7 @@ internal sealed class AdminApis(HandlerServices services)
     private readonly ILogger _logger = services.Logger;
     private readonly MetadataWriter _writer = new(services.Cluster, services.Time);
     private readonly MetadataVoters _voters = new(services.Cluster, services.Quorum, services.Time);
-    private readonly TopicChangeLogger _topicLog = new(services.Logger, services.Cluster.Configs);
+    private readonly TopicChangeLogger _topicLog = new(services.Logger);
 
     /// <summary>Returns the API table entries for the handlers in this folder.</summary>
     internal IEnumerable<ServedApi> Rows() =>
@@ -115,12 +114,12 @@ internal sealed class AdminApis(HandlerServices services)
             ),
             Controlled(
                 ApiKey.AlterConfigs,
-                new AlterConfigsHandler(_authorizer, _writer, _topicLog, _logger),
+                new AlterConfigsHandler(_authorizer, _writer, _logger),
                 OnConfigs(AlterConfigs)
             ),
             Controlled(
                 ApiKey.IncrementalAlterConfigs,
-                new IncrementalAlterConfigsHandler(_authorizer, _writer, _topicLog, _logger),
+                new IncrementalAlterConfigsHandler(_authorizer, _writer, _logger),
                 OnConfigs(AlterConfigs)
             ),
             Concurrent(
@@ -133,24 +132,16 @@ internal sealed class AdminApis(HandlerServices services)
     private ServedApi[] SecurityRows() =>
         [
             Concurrent(ApiKey.DescribeAcls, new DescribeAclsHandler(_authorizer, _cluster), OnCluster(Describe)),
-            Exclusive(
-                ApiKey.CreateAcls,
-                OnController(new CreateAclsHandler(_authorizer, _writer, _logger), ClusterFeatures.AclsLevel),
-                OnCluster(Alter)
-            ),
-            Exclusive(
-                ApiKey.DeleteAcls,
-                OnController(new DeleteAclsHandler(_authorizer, _writer, _logger), ClusterFeatures.AclsLevel),
-                OnCluster(Alter)
-            ),
+            Controlled(ApiKey.CreateAcls, new CreateAclsHandler(_authorizer, _writer, _logger), OnCluster(Alter)),
+            Controlled(ApiKey.DeleteAcls, new DeleteAclsHandler(_authorizer, _writer, _logger), OnCluster(Alter)),
             Concurrent(
                 ApiKey.DescribeClientQuotas,
                 new DescribeClientQuotasHandler(_authorizer, _cluster),
                 OnCluster(DescribeConfigs)
             ),
-            Exclusive(
+            Controlled(
                 ApiKey.AlterClientQuotas,
-                OnController(new AlterClientQuotasHandler(_authorizer, _writer, _logger), ClusterFeatures.AclsLevel),
+                new AlterClientQuotasHandler(_authorizer, _writer, _logger),
                 OnCluster(AlterConfigs)
             ),
             Concurrent(
@@ -158,12 +149,9 @@ internal sealed class AdminApis(HandlerServices services)
                 new DescribeUserScramCredentialsHandler(_authorizer, _cluster),
                 OnCluster(Describe)
             ),
-            Exclusive(
+            Controlled(
                 ApiKey.AlterUserScramCredentials,
-                OnController(
-                    new AlterUserScramCredentialsHandler(_authorizer, _writer, _logger),
-                    ClusterFeatures.UsersLevel
-                ),
+                new AlterUserScramCredentialsHandler(_authorizer, _writer, _logger),
                 OnCluster(Alter)
             ),
         ];
@@ -207,10 +195,11 @@ internal sealed class AdminApis(HandlerServices services)
     /// response.
     /// </summary>
     private ServedApi Controlled(ApiKey key, IRequestHandler handler, params AccessCheck[] checks) =>
-        Exclusive(key, OnController(handler), checks);
-
-    private ControllerHandler OnController(IRequestHandler handler, int formatLevel = 0) =>
-        new(_cluster, services.Quorum, services.Quotas, services.Time, _logger, handler, formatLevel);
+        Exclusive(
+            key,
+            new ControllerHandler(_cluster, services.Quorum, services.Quotas, services.Time, _logger, handler),
+            checks
+        );
 
     private static AccessCheck[] OnConfigs(AclOperation operation) =>
         [OnTopic(operation), OnCluster(operation), OnGroup(operation)];

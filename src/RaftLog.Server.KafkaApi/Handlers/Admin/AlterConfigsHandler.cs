@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Cluster;
 using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.KafkaApi.Handlers.Admin;
@@ -13,18 +12,8 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 /// Replaces the whole config: omitted keys revert to their defaults. v2 is flexible. Divergences from Kafka: none
 /// known.
 /// </remarks>
-internal sealed class AlterConfigsHandler(
-    IAuthorizer authorizer,
-    MetadataWriter writer,
-    TopicChangeLogger topicLog,
-    ILogger logger
-)
-    : ConfigChangeHandler<AlterConfigsRequest, AlterConfigsResponse, ResourceReplacement>(
-        authorizer,
-        writer,
-        topicLog,
-        logger
-    )
+internal sealed class AlterConfigsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
+    : ConfigChangeHandler<AlterConfigsRequest, AlterConfigsResponse, ResourceReplacement>(authorizer, writer, logger)
 {
     protected override IEnumerable<(ConfigResource Resource, ResourceReplacement Change)> ChangesOf(
         AlterConfigsRequest request

@@ -19,7 +19,6 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(
     IAuthorizer authorizer,
     MetadataWriter writer,
-    TopicChangeLogger topicLog,
     ILogger logger
 ) : AsyncRequestHandler<TRequest, TResponse>(logger)
     where TRequest : class, IKafkaMessage<TRequest>
@@ -42,11 +41,7 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(
         ];
         var results = allowed.IsEmpty
             ? []
-            : await writer.DecideAsync(
-                machine => Decide(machine, request, allowed),
-                ControllerTimeouts.DefaultMs,
-                LogChanges
-            );
+            : await writer.DecideAsync(machine => Decide(machine, request, allowed), ControllerTimeouts.DefaultMs);
         var byResource = results.ToDictionary(static result => result.Resource);
 
         List<AlterConfigsResult> responses = [];
@@ -78,15 +73,6 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(
     );
 
     protected abstract TResponse ResponseOf(IEnumerable<AlterConfigsResult> results);
-
-    private void LogChanges(MetadataImage before, MetadataImage after, ImmutableArray<AlterConfigsResult> altered)
-    {
-        foreach (var (resource, error, _) in altered)
-        {
-            if (error == ErrorCode.None && resource.Type == ConfigResourceType.Topic)
-                topicLog.Altered(before, after, resource.Name);
-        }
-    }
 
     private static AlterConfigsResult Rejected(ConfigResource resource, ErrorCode error) =>
         new(resource, error, KafkaErrorMessages.Of(error));

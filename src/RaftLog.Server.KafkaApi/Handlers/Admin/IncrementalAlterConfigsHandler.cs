@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Cluster;
 using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.KafkaApi.Handlers.Admin;
@@ -13,16 +12,10 @@ namespace RaftLog.Server.KafkaApi.Handlers.Admin;
 /// Sets, removes, appends to or subtracts from single configs (KIP-339). v1 is flexible. Divergences from Kafka: none
 /// known.
 /// </remarks>
-internal sealed class IncrementalAlterConfigsHandler(
-    IAuthorizer authorizer,
-    MetadataWriter writer,
-    TopicChangeLogger topicLog,
-    ILogger logger
-)
+internal sealed class IncrementalAlterConfigsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
     : ConfigChangeHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse, ResourceAlterations>(
         authorizer,
         writer,
-        topicLog,
         logger
     )
 {

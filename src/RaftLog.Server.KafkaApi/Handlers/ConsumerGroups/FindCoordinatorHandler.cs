@@ -30,8 +30,6 @@ internal sealed class FindCoordinatorHandler(
     private const short SeveralKeysFromVersion = 4;
     private const sbyte GroupKey = 0;
     private const sbyte TransactionKey = 1;
-    private const string NoTransactions =
-        "Transactions are not available until all brokers of the cluster are upgraded.";
 
     /// <summary>
     /// The maximum wait for the topic's creation. After that the client gets a retriable error and retries in about 100
@@ -113,11 +111,6 @@ internal sealed class FindCoordinatorHandler(
             GroupKey when !authorizer.AllowsGroup(context, AclOperation.Describe, key) => Failed(
                 key,
                 ErrorCode.GroupAuthorizationFailed
-            ),
-            TransactionKey when !transactions.IsEnabled => Failed(
-                key,
-                ErrorCode.TransactionalIdAuthorizationFailed,
-                NoTransactions
             ),
             TransactionKey when !authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, key) =>
                 Failed(key, ErrorCode.TransactionalIdAuthorizationFailed),

@@ -96,7 +96,7 @@ internal sealed class TxnOffsetCommitHandler(
 
     private ErrorCode Check(RequestContext context, TxnOffsetCommitRequest request)
     {
-        if (!Producers.MayUseTransactionalId(authorizer, transactions, context, request.TransactionalId))
+        if (!Producers.MayUseTransactionalId(authorizer, context, request.TransactionalId))
             return ErrorCode.TransactionalIdAuthorizationFailed;
         if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
             return ErrorCode.GroupAuthorizationFailed;

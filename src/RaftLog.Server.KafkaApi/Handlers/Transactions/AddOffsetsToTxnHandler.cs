@@ -29,7 +29,7 @@ internal sealed class AddOffsetsToTxnHandler(
         AddOffsetsToTxnRequest request
     )
     {
-        if (!Producers.MayUseTransactionalId(authorizer, transactions, context, request.TransactionalId))
+        if (!Producers.MayUseTransactionalId(authorizer, context, request.TransactionalId))
             return BuildErrorResponse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
         if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
             return BuildErrorResponse(context, request, ErrorCode.GroupAuthorizationFailed);

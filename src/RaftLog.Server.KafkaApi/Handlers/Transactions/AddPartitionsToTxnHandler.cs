@@ -35,7 +35,7 @@ internal sealed class AddPartitionsToTxnHandler(
     {
         if (context.Version < InterBrokerFromVersion)
         {
-            return Producers.MayUseTransactionalId(authorizer, transactions, context, request.V3AndBelowTransactionalId)
+            return Producers.MayUseTransactionalId(authorizer, context, request.V3AndBelowTransactionalId)
                 ? new AddPartitionsToTxnResponse
                 {
                     ResultsByTopicV3AndBelow = await JoinAsync(context, SingleTransactionOf(request)),
@@ -45,8 +45,6 @@ internal sealed class AddPartitionsToTxnHandler(
 
         if (!authorizer.AllowsCluster(context, AclOperation.ClusterAction))
             return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (!transactions.IsEnabled)
-            return BuildErrorResponse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
         var response = new AddPartitionsToTxnResponse();
         foreach (var requested in request.Transactions)
             response.ResultsByTransaction.Add(

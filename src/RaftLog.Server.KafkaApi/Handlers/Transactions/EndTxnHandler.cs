@@ -28,7 +28,7 @@ internal sealed class EndTxnHandler(
 
     protected override async Task<EndTxnResponse> ProcessAsync(RequestContext context, EndTxnRequest request)
     {
-        if (!Producers.MayUseTransactionalId(authorizer, transactions, context, request.TransactionalId))
+        if (!Producers.MayUseTransactionalId(authorizer, context, request.TransactionalId))
             return BuildErrorResponse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
         var producer = new ProducerIdentity(request.ProducerId, request.ProducerEpoch);
         var end = new EndTransaction(

@@ -10,18 +10,12 @@ namespace RaftLog.Server.KafkaApi.Handlers.Transactions;
 /// <summary>Logic shared by the handlers of producer requests.</summary>
 internal static class Producers
 {
-    /// <summary>
-    /// True if transactions are enabled and the client may write with this transactional id. Otherwise callers return
-    /// TRANSACTIONAL_ID_AUTHORIZATION_FAILED.
-    /// </summary>
+    /// <summary>If this is false, callers return TRANSACTIONAL_ID_AUTHORIZATION_FAILED.</summary>
     internal static bool MayUseTransactionalId(
         IAuthorizer authorizer,
-        TransactionService transactions,
         RequestContext context,
         string transactionalId
-    ) =>
-        transactions.IsEnabled
-        && authorizer.Allows(context, AclOperation.Write, AclResource.TransactionalId, transactionalId);
+    ) => authorizer.Allows(context, AclOperation.Write, AclResource.TransactionalId, transactionalId);
 
     /// <summary>
     /// Allocates a producer id. Controller failures (failover, full disk, timeout) become COORDINATOR_LOAD_IN_PROGRESS,

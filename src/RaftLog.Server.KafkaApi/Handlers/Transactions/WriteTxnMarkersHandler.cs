@@ -36,8 +36,6 @@ internal sealed class WriteTxnMarkersHandler(
             || authorizer.AllowsCluster(context, AclOperation.Alter);
         if (!isAllowed)
             return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (!transactions.IsEnabled)
-            return BuildErrorResponse(context, request, ErrorCode.UnsupportedForMessageFormat);
 
         var response = ResponseOf(request, ErrorCode.None);
         foreach (var (requested, result) in request.Markers.Zip(response.Markers))

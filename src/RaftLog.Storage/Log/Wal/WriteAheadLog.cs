@@ -70,7 +70,9 @@ public sealed class WriteAheadLog : IFlushable, IDisposable
         _orphans = new OrphanedRecords(directory, journal, options);
     }
 
-    /// <summary>Allows new appends. Set it only once a downgrade to a release without a WAL is ruled out.</summary>
+    /// <summary>
+    /// Allows new appends. Until an offline upgrade is committed, a release without a WAL may return.
+    /// </summary>
     public bool IsEnabled { get; set; }
 
     /// <summary>True if the WAL was corrupt or missing at startup, so acknowledged entries may be lost.</summary>

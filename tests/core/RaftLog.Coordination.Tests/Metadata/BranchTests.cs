@@ -52,7 +52,7 @@ public sealed class BranchTests
     [Fact]
     public void Each_metadata_recovery_starts_a_new_history_of_schema_ids()
     {
-        var image = MetadataImage.Empty with { FormatLevel = ClusterFeatures.BranchLevel };
+        var image = MetadataImage.Empty with { FormatLevel = ClusterFeatures.FormatLevelMax };
         var recovered = MetadataReplay.Apply(image, ClusterDecisions.RecordRecovery(image, Id(1), NowMs));
         var again = MetadataReplay.Apply(recovered, ClusterDecisions.RecordRecovery(recovered, Id(2), NowMs));
 
@@ -64,7 +64,7 @@ public sealed class BranchTests
     [Fact]
     public void A_rollback_keeps_every_position_on_a_new_branch_and_reuses_no_producer_id()
     {
-        var backup = TestTopics.Image(("t", 1)) with { FormatLevel = ClusterFeatures.BranchLevel };
+        var backup = TestTopics.Image(("t", 1)) with { FormatLevel = ClusterFeatures.FormatLevelMax };
 
         var (first, second) = (RollBack(NowMs), RollBack(NowMs + 60_000));
 

@@ -13,7 +13,7 @@ public class BrokerRestartTests
     private static readonly NodeId One = new(1);
     private static readonly NodeId Two = new(2);
 
-    private Controller _controller = AtLevel(ClusterFeatures.FormatLevelMax);
+    private readonly Controller _controller = new(brokers: 2);
 
     [Fact]
     public void One_broker_holds_the_lease_until_it_registers_again()
@@ -91,40 +91,12 @@ public class BrokerRestartTests
         Assert.Equal([Two], _controller.Image.ReplacedDirectories.Values);
     }
 
-    [Fact]
-    public void A_cluster_below_the_format_level_writes_neither_record()
-    {
-        _controller = AtLevel(ClusterFeatures.RestartLeaseLevel - 1);
-
-        Replace(1, uuid: 7);
-
-        Assert.Empty(_controller.Image.ReplacedDirectories);
-        Assert.Equal(ErrorCode.UnsupportedVersion, Grant(One).Error);
-    }
-
-    private static Controller AtLevel(int level)
-    {
-        var controller = new Controller(0, level);
-        for (var id = 1; id <= 2; id++)
-            controller.Run(
-                controller.Machine.DecideRegisterBroker(Controller.Broker(id) with { FormatLevelMax = level })
-            );
-        return controller;
-    }
-
     private MetadataResult Grant(NodeId broker) => _controller.Run(RestartLease.Grant(_controller.Image, broker));
 
     private void Fence(NodeId broker) => _controller.Run(_controller.Machine.DecideFenceBroker(broker, fenced: true));
 
     private MetadataResult Register(int id, int uuid = 0) =>
-        _controller.Run(
-            _controller.Machine.DecideRegisterBroker(
-                Controller.Broker(id, uuid: uuid) with
-                {
-                    FormatLevelMax = _controller.Image.FormatLevel,
-                }
-            )
-        );
+        _controller.Run(_controller.Machine.DecideRegisterBroker(Controller.Broker(id, uuid: uuid)));
 
     private void Replace(int id, int uuid)
     {

@@ -8,15 +8,17 @@ namespace RaftLog.Coordination.Tests.Metadata;
 
 public class ClusterTests
 {
+    private const int Level = ClusterFeatures.FormatLevelMax;
+
     [Fact]
     public void A_cluster_is_formed_once()
     {
         var controller = new Controller();
 
-        Assert.Equal(1, controller.Image.FormatLevel);
+        Assert.Equal(Level, controller.Image.FormatLevel);
         Assert.Equal(29, controller.Image.Features["metadata.version"]);
         Assert.Equal(1, controller.Image.Features["group.version"]);
-        Assert.Equal(1, controller.Image.FeaturesEpoch);
+        Assert.Equal(3, controller.Image.FeaturesEpoch);
         Assert.Empty(controller.Machine.DecideForm().Records);
     }
 
@@ -80,12 +82,18 @@ public class ClusterTests
         var controller = new Controller();
 
         var result = controller
-            .Machine.DecideRegisterBroker(Controller.Broker(2) with { FormatLevelMin = 2, FormatLevelMax = 3 })
+            .Machine.DecideRegisterBroker(
+                Controller.Broker(2) with
+                {
+                    FormatLevelMin = Level + 1,
+                    FormatLevelMax = Level + 2,
+                }
+            )
             .Result;
 
         Controller.AssertRefused(
             ErrorCode.UnsupportedVersion,
-            "Broker 2 supports format levels 2 to 3; this cluster is at 1. Start it with the release that the other brokers run.",
+            $"Broker 2 supports format levels {Level + 1} to {Level + 2}; this cluster is at {Level}. Start it with the release that the other brokers run.",
             result.Error,
             result.Message
         );
@@ -179,17 +187,17 @@ public class ClusterTests
     [Fact]
     public void The_format_level_rises_with_the_last_broker_that_can_run_it_and_never_falls()
     {
-        var controller = new Controller(brokers: 3, formatLevelMax: 3);
+        var controller = new Controller(brokers: 3, formatLevelMax: Level + 2);
         for (var id = 1; id <= 3; id++)
         {
-            Assert.Equal(1, controller.Image.FormatLevel);
+            Assert.Equal(Level, controller.Image.FormatLevel);
             Assert.True(
                 controller
                     .Run(
                         controller.Machine.DecideRegisterBroker(
                             Controller.Broker(id) with
                             {
-                                FormatLevelMax = id == 2 ? 2 : 3,
+                                FormatLevelMax = id == 2 ? Level + 1 : Level + 2,
                             }
                         )
                     )
@@ -197,13 +205,13 @@ public class ClusterTests
             );
         }
 
-        Assert.Equal(2, controller.Image.FormatLevel);
+        Assert.Equal(Level + 1, controller.Image.FormatLevel);
         Assert.Equal(
             ErrorCode.UnsupportedVersion,
             controller.Machine.DecideRegisterBroker(Controller.Broker(1)).Result.Error
         );
         controller.Run(controller.Machine.DecideUnregisterBroker(new NodeId(2)));
-        Assert.Equal(3, controller.Image.FormatLevel);
+        Assert.Equal(Level + 2, controller.Image.FormatLevel);
     }
 
     [Fact]
@@ -211,9 +219,11 @@ public class ClusterTests
     {
         var controller = new Controller();
 
-        controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = 2 }));
+        controller.Run(
+            controller.Machine.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = Level + 1 })
+        );
 
-        Assert.Equal(1, controller.Image.FormatLevel);
+        Assert.Equal(Level, controller.Image.FormatLevel);
     }
 
     [Fact]

@@ -10,7 +10,7 @@ namespace RaftLog.Coordination.Tests.Metadata;
 
 /// <summary>
 /// Drives a metadata state machine. Each decision is encoded, decoded and replayed here and on a follower, whose state
-/// must stay byte-identical. The cluster is at format level 1 until every broker re-registers with a higher level.
+/// must stay byte-identical.
 /// </summary>
 internal sealed class Controller
 {
@@ -29,7 +29,7 @@ internal sealed class Controller
         );
         Assert.Empty(problems);
         Lookup = new ConfigLookup(new NodeId(1), configs);
-        Machine = new MetadataMachine(Lookup) { FormatLevelMax = 1 };
+        Machine = new MetadataMachine(Lookup);
         // A follower's own configuration must make no difference.
         _follower = new MetadataMachine(new ConfigLookup(new NodeId(2), StaticConfigs.Empty));
         Run(Machine.DecideForm());
@@ -56,8 +56,8 @@ internal sealed class Controller
                 new("external", "localhost", 9091 + id, "PLAINTEXT"),
                 new("internal", $"node{id}", 9092, "SSL"),
             ],
-            FormatLevelMin = 1,
-            FormatLevelMax = 1,
+            FormatLevelMin = ClusterFeatures.FormatLevelMin,
+            FormatLevelMax = ClusterFeatures.FormatLevelMax,
         };
 
     private MetadataMachine Copy(MetadataMachine machine, int formatLevelMax)

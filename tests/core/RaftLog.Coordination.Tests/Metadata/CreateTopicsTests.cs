@@ -268,7 +268,7 @@ public class CreateTopicsTests
         );
 
         Assert.Equal((2, (short)2), (results[0].Partitions, results[0].ReplicationFactor));
-        Assert.Equal("3,1 2,3", Controller.Replicas(controller.Topic("t")));
+        Assert.Equal(["3,1", "2,3"], controller.Topic("t").Partitions.Select(static p => string.Join(',', p.Replicas)));
     }
 
     [Fact]

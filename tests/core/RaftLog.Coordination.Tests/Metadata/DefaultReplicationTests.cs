@@ -33,9 +33,8 @@ public sealed class DefaultReplicationTests
     [Fact]
     public void An_upgraded_cluster_keeps_its_default()
     {
-        var machine = Form(3, 3, level: ClusterFeatures.ReplicatedDefaultLevel - 1);
-        var upgraded = new MetadataMachine(new(new NodeId(1), StaticConfigs.Empty));
-        upgraded.ResetTo(machine.Image);
+        var upgraded = Form(3, 3);
+        upgraded.ResetTo(upgraded.Image with { FormatLevel = 9, ReplicatesByDefault = false });
 
         Run(upgraded, upgraded.DecideRaiseFormatLevel());
 
@@ -62,28 +61,15 @@ public sealed class DefaultReplicationTests
         Assert.Equal(1, FactorIn(machine, partitions: 3));
     }
 
-    private static MetadataMachine Form(
-        int seeds,
-        int brokers,
-        string? configured = null,
-        int level = ClusterFeatures.FormatLevelMax
-    )
+    private static MetadataMachine Form(int seeds, int brokers, string? configured = null)
     {
         var statics = configured is null
             ? StaticConfigs.Empty
             : StaticConfigs.Create([new(BrokerConfigs.DefaultReplicationFactor, configured)], out _);
-        var machine = new MetadataMachine(new(new NodeId(1), statics)) { FormatLevelMax = level };
+        var machine = new MetadataMachine(new(new NodeId(1), statics));
         Run(machine, machine.DecideForm([.. Enumerable.Range(1, seeds)]));
         for (var id = 1; id <= brokers; id++)
-            Run(
-                machine,
-                machine.DecideRegisterBroker(
-                    Controller.Broker(id) with
-                    {
-                        FormatLevelMax = ClusterFeatures.FormatLevelMax,
-                    }
-                )
-            );
+            Run(machine, machine.DecideRegisterBroker(Controller.Broker(id)));
         return machine;
     }
 

@@ -207,7 +207,7 @@ public class DeleteAndGrowTests
         Assert.Equal(ErrorCode.None, result.Error);
         var partitions = controller.Topic("t").Partitions;
         Assert.Equal([0, 1, 2, 3, 4], partitions.Select(static p => p.Index));
-        Assert.All(partitions, static p => Assert.Equal(2, p.InitialVoters.Length));
+        Assert.All(partitions, static p => Assert.Equal(2, p.Replicas.Length));
         Assert.Same(controller.Topic("t"), controller.Image.TopicsById[controller.Topic("t").Id]);
     }
 

@@ -7,6 +7,8 @@ namespace RaftLog.Coordination.Tests.Metadata;
 
 public class FormatLevelsTests
 {
+    private const short Next = ClusterFeatures.FormatLevelMax + 1;
+
     [Fact]
     public void Every_record_type_has_a_level() =>
         Assert.All(Enum.GetValues<MetadataRecordType>().Skip(1), static type =>
@@ -14,37 +16,44 @@ public class FormatLevelsTests
         );
 
     /// <summary>
-    /// The counts are those of the releases. If a new config changes one, declare that config
-    /// <c>Since</c> a new level.
+    /// The counts are those of the previous release. If new code changes one, give the record type or the config a new
+    /// level.
     /// </summary>
-    [Theory]
-    [InlineData(5, 37, 66, 0)]
-    [InlineData(6, 41, 75, 15)]
-    [InlineData(7, 42, 75, 15)]
-    [InlineData(8, 42, 75, 15)]
-    public void A_released_level_never_gains_a_config(int level, int topicConfigs, int brokerConfigs, int groupConfigs)
+    [Fact]
+    public void The_released_level_gains_no_record_type_and_no_config()
     {
+        const int Level = ClusterFeatures.FormatLevelMin;
+
         Assert.Equal(
-            (topicConfigs, brokerConfigs, groupConfigs),
+            (36, 42, 75, 17),
             (
+                Enum.GetValues<MetadataRecordType>().Skip(1).Count(static type => FormatLevels.Of(type) <= Level),
                 Count(TopicConfigs.Registry.Definitions),
                 Count(BrokerConfigs.Registry.Definitions.Where(static config => config.IsDynamic)),
-                level < ClusterFeatures.SharesLevel ? 0 : Count(GroupConfigs.Registry.Definitions)
+                Count(GroupConfigs.Registry.Definitions)
             )
         );
 
-        int Count(IEnumerable<ConfigDefinition> configs) =>
-            configs.Count(config => FormatLevels.OfConfig(config.Name) <= level);
+        static int Count(IEnumerable<ConfigDefinition> configs) =>
+            configs.Count(static config => FormatLevels.OfConfig(config.Name) <= Level);
+    }
+
+    [Fact]
+    public void Below_the_lowest_level_every_record_has_to_follow_the_raise()
+    {
+        var image = new Controller().Image with { FormatLevel = ClusterFeatures.FormatLevelMin - 1 };
+        MetadataRecord fence = new FenceBrokerRecord(new(1), true);
+
+        Assert.Same(fence, FormatLevels.FindPremature(image, [fence]));
+        Assert.Null(FormatLevels.FindPremature(image, [new FormatLevelRecord(ClusterFeatures.FormatLevelMin), fence]));
     }
 
     [Theory]
-    [InlineData(ConfigResourceType.Topic, "t", "errors.deadletterqueue.group.enable", "true")]
-    [InlineData(ConfigResourceType.Topic, "t", "raftlog.share.scheduling.enable", "true")]
     [InlineData(ConfigResourceType.Topic, "t", "share.retention.policy", "wait")]
     [InlineData(ConfigResourceType.Group, "g", GroupConfigs.ShareExpiryMs, "1000")]
     [InlineData(ConfigResourceType.Broker, "1", OperationsConfigs.MaintenanceMode, "true")]
     [InlineData(ConfigResourceType.Broker, "", OperationsConfigs.BalancerEnable, "true")]
-    public void A_config_is_rejected_until_every_broker_knows_it(
+    public void A_config_is_rejected_below_its_level(
         ConfigResourceType type,
         string resource,
         string name,
@@ -52,48 +61,44 @@ public class FormatLevelsTests
     )
     {
         var level = FormatLevels.OfConfig(name);
-        var controller = new Controller(1, ClusterFeatures.FormatLevelMax);
+        var controller = new Controller();
         controller.Create("t");
+        var image = controller.Image;
 
-        Upgrade(level - 1);
-        Assert.EndsWith(
-            $"level {level - 1}. First upgrade or unregister these brokers: 1.",
-            Set().Message,
-            StringComparison.Ordinal
-        );
-        Upgrade(level);
-        Assert.Equal(ErrorCode.None, Set().Error);
+        Assert.Contains($"{name} needs format level {level}", SetAt(level - 1).Message, StringComparison.Ordinal);
+        Assert.Equal(ErrorCode.None, SetAt(level).Error);
 
-        void Upgrade(int max) =>
-            controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = max }));
-
-        AlterConfigsResult Set() =>
-            controller.Run(
-                controller.Machine.DecideIncrementalAlterConfigs(
+        AlterConfigsResult SetAt(int current)
+        {
+            controller.Machine.ResetTo(image with { FormatLevel = current });
+            return controller
+                .Machine.DecideIncrementalAlterConfigs(
                     [new(new(type, resource), [new(ConfigOperation.Set, name, value)])],
                     false
                 )
-            )[0];
+                .Result[0];
+        }
     }
 
     [Fact]
-    public void At_a_held_level_the_error_names_the_command_and_one_request_raises_level_and_features()
+    public void The_error_names_the_brokers_to_upgrade_and_then_the_command_that_raises_the_level()
     {
-        var machine = new Controller(1, ClusterFeatures.FormatLevelMax).Machine;
-        machine.Replay(machine.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = 6 }).Records);
-        Assert.EndsWith(
-            "raftlog cluster features upgrade raftlog.format.level",
-            machine.Image.CheckFormatLevel(6, "X"),
-            StringComparison.Ordinal
-        );
+        var machine = new Controller(1, formatLevelMax: Next).Machine;
+        AssertAdvice("First upgrade or unregister these brokers: 1.");
+        machine.Replay(machine.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = Next }).Records);
+        AssertAdvice("raftlog cluster features upgrade raftlog.format.level");
 
         var decision = machine.DecideUpdateFeatures(
-            [new(ClusterFeatures.ShareVersion, 1), new(ClusterFeatures.FormatLevelFeature, 6)],
+            [new(ClusterFeatures.ShareVersion, 0), new(ClusterFeatures.FormatLevelFeature, Next)],
             false
         );
         machine.Replay(decision.Records);
 
-        Assert.Equal((6, 1), (machine.Image.FormatLevel, machine.Image.Features[ClusterFeatures.ShareVersion]));
+        Assert.Null(machine.Image.CheckFormatLevel(Next, "X"));
+        Assert.Equal(0, machine.Image.Features.GetValueOrDefault(ClusterFeatures.ShareVersion));
         Assert.DoesNotContain(ClusterFeatures.FormatLevelFeature, machine.Image.Features.Keys);
+
+        void AssertAdvice(string advice) =>
+            Assert.EndsWith(advice, machine.Image.CheckFormatLevel(Next, "X"), StringComparison.Ordinal);
     }
 }

@@ -36,11 +36,7 @@ public class MetadataMachinePropertyTests
             .ForAll(
                 static steps =>
                 {
-                    // The higher format level enables witnesses and users once both brokers have re-registered.
-                    var controller = new Controller(
-                        brokers: 2,
-                        steps[0][5] % 2 == 0 ? 1 : ClusterFeatures.FormatLevelMax
-                    );
+                    var controller = new Controller(brokers: 2);
                     var snapshots = new List<(int Position, byte[] Bytes)>();
                     foreach (var step in steps)
                     {
@@ -128,10 +124,7 @@ public class MetadataMachinePropertyTests
             case 8:
                 controller.Run(
                     machine.DecideRegisterBroker(
-                        Controller.Broker(node.Value, step[4] % 2 == 0 ? null : "r", step[5] % 2) with
-                        {
-                            FormatLevelMax = ClusterFeatures.FormatLevelMax,
-                        }
+                        Controller.Broker(node.Value, step[4] % 2 == 0 ? null : "r", step[5] % 2)
                     )
                 );
                 break;

@@ -115,7 +115,11 @@ public class MetadataVotingTests
         var controller = GrownFromOne(brokers: 3);
         CreateOffsets(controller, seeds: 1);
         controller.Reassign(Offsets, 0, [2, 3]);
-        controller.Report(2, Offsets, 0, epoch: 5, voters: [2, 3]);
+        var withWitness = controller.Row(Offsets, 0, epoch: 5, voters: [2, 3]) with
+        {
+            Voters = controller.Partition(Offsets).Target,
+        };
+        controller.Run(controller.Machine.DecideReportPartitions(new(2), [withWitness]));
         Assert.False(controller.Partition(Offsets).HasTarget);
 
         controller.Run(controller.Machine.DecideAutoJoinVoters([1, 2, 3]));

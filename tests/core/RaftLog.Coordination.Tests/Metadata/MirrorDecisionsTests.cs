@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Protocol;
@@ -10,7 +9,7 @@ public class MirrorDecisionsTests
     private static readonly MirrorImage Mirror = new("kafka", "cluster");
     private static readonly SourceTopic Orders = new("orders", Guid.AllBitsSet, Partitions: 2, []);
 
-    private readonly Controller _controller = new(1, ClusterFeatures.FormatLevelMax);
+    private readonly Controller _controller = new();
 
     private MetadataImage Image => _controller.Image;
 
@@ -22,18 +21,6 @@ public class MirrorDecisionsTests
     [InlineData("orders", "orders.eu", false)]
     public void A_pattern_matches_the_whole_name(string pattern, string name, bool matches) =>
         Assert.Equal(matches, NamePatterns.Matches(pattern, name));
-
-    [Fact]
-    public void A_mirror_is_rejected_until_every_broker_knows_mirrors()
-    {
-        Upgrade(ClusterFeatures.MirrorLevel - 1);
-
-        Assert.Contains(
-            "First upgrade",
-            _controller.Run(MirrorDecisions.Start(Image, Mirror)).Message,
-            StringComparison.Ordinal
-        );
-    }
 
     [Fact]
     public void Overrides_and_differing_essential_defaults_are_copied_and_foreign_configs_are_reported()
@@ -146,14 +133,7 @@ public class MirrorDecisionsTests
     public void A_copy_has_the_replicas_of_its_source_as_far_as_the_brokers_allow()
     {
         Start();
-        _controller.Run(
-            _controller.Machine.DecideRegisterBroker(
-                Controller.Broker(2) with
-                {
-                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
-                }
-            )
-        );
+        _controller.Run(_controller.Machine.DecideRegisterBroker(Controller.Broker(2)));
 
         var result = Follow(Orders with { ReplicationFactor = 3 });
 
@@ -173,14 +153,7 @@ public class MirrorDecisionsTests
         Assert.Equal(Controller.Describe(Image), Controller.Describe(restored.Image));
     }
 
-    private void Upgrade(int level) =>
-        _controller.Run(_controller.Machine.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = level }));
-
-    private void Start()
-    {
-        Upgrade(ClusterFeatures.MirrorLevel);
-        Assert.True(_controller.Run(MirrorDecisions.Start(Image, Mirror)).Succeeded);
-    }
+    private void Start() => Assert.True(_controller.Run(MirrorDecisions.Start(Image, Mirror)).Succeeded);
 
     private FollowedTopic Follow(SourceTopic topic) =>
         _controller

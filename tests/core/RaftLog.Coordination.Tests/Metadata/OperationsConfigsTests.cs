@@ -6,20 +6,7 @@ namespace RaftLog.Coordination.Tests.Metadata;
 
 public class OperationsConfigsTests
 {
-    private readonly Controller _controller = new(0, ClusterFeatures.OperationsLevel);
-
-    public OperationsConfigsTests()
-    {
-        for (var id = 1; id <= 3; id++)
-            _controller.Run(
-                _controller.Machine.DecideRegisterBroker(
-                    Controller.Broker(id) with
-                    {
-                        FormatLevelMax = ClusterFeatures.OperationsLevel,
-                    }
-                )
-            );
-    }
+    private readonly Controller _controller = new(brokers: 3);
 
     [Fact]
     public void Only_one_broker_enters_maintenance_mode_even_within_one_request()

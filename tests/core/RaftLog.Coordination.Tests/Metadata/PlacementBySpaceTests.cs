@@ -22,7 +22,7 @@ public sealed class PlacementBySpaceTests
         machine.Replay(machine.DecideCreateTopics([controller.New("t", 6, replicas)], validateOnly: false).Records);
 
         var partitions = machine.Image.TopicsByName["t"].Partitions;
-        Assert.Equal(expected, partitions.Count(static partition => partition.HasReplicaOn(new(2))));
+        Assert.Equal(expected, partitions.Count(static partition => partition.Replicas.Contains(new(2))));
         Assert.DoesNotContain(partitions, static partition => partition.Assignment[0].Node.Value == 2);
     }
 }

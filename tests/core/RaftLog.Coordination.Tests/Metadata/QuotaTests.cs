@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Protocol;
@@ -10,7 +9,7 @@ public class QuotaTests
     private static readonly QuotaEntity Alice = new(new("alice"), null, null);
     private static readonly QuotaEntity Address = new(null, null, new("10.0.0.1"));
 
-    private readonly Controller _controller = NewController();
+    private readonly Controller _controller = new();
 
     [Fact]
     public void An_entity_is_there_as_long_as_it_has_a_quota()
@@ -120,39 +119,6 @@ public class QuotaTests
 
         Assert.Equal([ErrorCode.InvalidRequest, ErrorCode.None], results.Select(static r => r.Error));
         Assert.Equal([Address], _controller.Image.Quotas.Keys);
-    }
-
-    [Fact]
-    public void No_quota_is_written_while_a_broker_of_the_previous_release_cannot_read_it()
-    {
-        var controller = new Controller(2, ClusterFeatures.FormatLevelMax);
-        controller.Run(
-            controller.Machine.DecideRegisterBroker(
-                Controller.Broker(1) with
-                {
-                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
-                }
-            )
-        );
-
-        var decision = controller.Machine.DecideAlterQuotas([Of(Alice, (QuotaKeys.ProducerByteRate, 1000))], false);
-
-        Assert.Empty(decision.Records);
-        Assert.Equal(ErrorCode.UnsupportedVersion, decision.Result.Single().Error);
-    }
-
-    private static Controller NewController()
-    {
-        var controller = new Controller(1, ClusterFeatures.FormatLevelMax);
-        controller.Run(
-            controller.Machine.DecideRegisterBroker(
-                Controller.Broker(1) with
-                {
-                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
-                }
-            )
-        );
-        return controller;
     }
 
     private static QuotaAlteration Of(QuotaEntity entity, params (string Name, double? Value)[] changes) =>

@@ -150,17 +150,17 @@ public class ReassignmentTests
     {
         var controller = WithTopic();
 
-        var rejected = controller.Reassign("t", 0, [1, 2], allowFactorChange: false);
+        var rejected = controller.Reassign("t", 0, [1], allowFactorChange: false);
         Controller.AssertRefused(
             ErrorCode.InvalidReplicationFactor,
-            "The replication factor is changed from 3 to 2",
+            "The replication factor is changed from 3 to 1",
             rejected.Error,
             rejected.Message
         );
 
-        controller.Reassign("t", 0, [1, 2]);
-        controller.Report(1, "t", 0, epoch: 1, [1, 2], index: 2);
-        Assert.Equal(2, controller.Topic("t").ReplicationFactor);
+        controller.Reassign("t", 0, [1]);
+        controller.Report(1, "t", 0, epoch: 1, [1], index: 2);
+        Assert.Equal(1, controller.Topic("t").ReplicationFactor);
     }
 
     [Fact]

@@ -88,9 +88,7 @@ public class ReplicaPlacementTests
         controller.Run(controller.Machine.DecideFenceBroker(new NodeId(2), fenced: true));
 
         controller.Create("two", 12, 2);
-        Assert.DoesNotContain(controller.Topic("two").Partitions, static p =>
-            p.InitialVoters.Any(static v => v.Node.Value == 2)
-        );
+        Assert.DoesNotContain(controller.Topic("two").Partitions, static p => p.Replicas.Contains(new(2)));
 
         controller.Create("three", 12, 3);
         Assert.All(controller.Topic("three").Partitions, static p => Assert.Equal(2, p.InitialVoters[^1].Node.Value));
@@ -134,7 +132,7 @@ public class ReplicaPlacementTests
         var partitions = controller.Topic("t").Partitions;
         foreach (var partition in partitions)
         {
-            var nodes = partition.Assignment.Select(static r => r.Node.Value).ToList();
+            var nodes = partition.Replicas.Select(static node => node.Value).ToList();
             Assert.Equal(factor, nodes.Distinct().Count());
             Assert.Contains(partition.PreferredLeader.Value, live);
             // Fenced brokers are used only when there are too few live brokers.

@@ -8,18 +8,10 @@ public class RestoreDecisionsTests
 {
     private static readonly Guid Topic = Guid.Parse("11223344-5566-7788-99aa-bbccddeeff00");
 
-    private readonly Controller _controller = new(1, ClusterFeatures.FormatLevelMax);
+    private readonly Controller _controller = new();
 
     public RestoreDecisionsTests()
     {
-        _controller.Run(
-            _controller.Machine.DecideRegisterBroker(
-                Controller.Broker(1) with
-                {
-                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
-                }
-            )
-        );
         _controller.Run(BackupDecisions.Begin(Image, "b"));
         _controller.Run(BackupDecisions.Revise(Image, Image.Backup!, Topic));
     }

@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Protocol;
@@ -27,7 +26,7 @@ public class StandardAclTests
         AclPermission.Any
     );
 
-    private readonly Controller _controller = NewController();
+    private readonly Controller _controller = new();
 
     [Fact]
     public void Creating_an_ACL_is_idempotent()
@@ -218,45 +217,12 @@ public class StandardAclTests
     }
 
     [Fact]
-    public void No_ACL_is_written_while_a_broker_of_the_previous_release_cannot_read_it()
-    {
-        var controller = new Controller(2, ClusterFeatures.FormatLevelMax);
-        controller.Run(
-            controller.Machine.DecideRegisterBroker(
-                Controller.Broker(1) with
-                {
-                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
-                }
-            )
-        );
-
-        var decision = controller.Machine.DecideCreateAcls([Rule]);
-
-        Assert.Empty(decision.Records);
-        Assert.Equal(ErrorCode.UnsupportedVersion, decision.Result.Single().Error);
-    }
-
-    [Fact]
     public void An_ACL_unknown_to_this_release_is_not_misread_as_another()
     {
         var output = new System.Buffers.ArrayBufferWriter<byte>();
         MetadataRecordCodec.Write(output, [new AddAclRecord(Rule with { Operation = (AclOperation)16 })]);
 
         Assert.Throws<MetadataFormatException>(() => MetadataRecordCodec.Read(output.WrittenMemory));
-    }
-
-    private static Controller NewController()
-    {
-        var controller = new Controller(1, ClusterFeatures.FormatLevelMax);
-        controller.Run(
-            controller.Machine.DecideRegisterBroker(
-                Controller.Broker(1) with
-                {
-                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
-                }
-            )
-        );
-        return controller;
     }
 
     private AclCreateResult[] Create(params StandardAcl[] rules) =>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
@@ -124,7 +123,7 @@ public class UncleanElectionTests
     [InlineData(120, 120)]
     public void A_group_continues_within_the_elected_log_of_a_restored_partition(long end, long expected)
     {
-        var controller = LedBy(2, ClusterFeatures.BranchLevel);
+        var controller = LedBy(2);
         var topic = controller.Topic("t");
         var restored = topic.BranchOf(0).Fork(Guid.AllBitsSet, sharedEnd: 0) with { Start = 100 };
         controller.Run(new Decision<bool>([new BranchesRecord([(topic.GroupOf(0), restored)])], true));
@@ -239,40 +238,12 @@ public class UncleanElectionTests
     }
 
     [Fact]
-    public void A_broker_of_an_older_release_is_reported_as_blocking_the_election()
-    {
-        var old = new MetadataMachine(_controller.Lookup) { FormatLevelMax = ClusterFeatures.UncleanElectionLevel - 1 };
-        old.Replay(old.DecideForm().Records);
-        old.Replay(
-            old.DecideRegisterBroker(
-                Controller.Broker(1) with
-                {
-                    FormatLevelMax = ClusterFeatures.UncleanElectionLevel - 1,
-                }
-            ).Records
-        );
-        old.Replay(old.DecideCreateTopics([_controller.Assigned("t", [1])], false).Records);
-
-        var result = Assert.Single(old.DecideUncleanElection([("t", 0)], ReplicaSurvey.None).Result);
-
-        Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, result.Error);
-        Assert.EndsWith("First upgrade or unregister these brokers: 1.", result.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void A_partition_whose_only_replica_was_wiped_gets_an_empty_learner_but_no_leader()
     {
         _controller.Run(_controller.Machine.DecideCreateTopics([_controller.Assigned("single", [1])], false));
         _controller.Report(1, "single", 0, epoch: 1, [1]);
         _controller.Run(_controller.Machine.DecideFenceBroker(new NodeId(1), fenced: true));
-        _controller.Run(
-            _controller.Machine.DecideRegisterBroker(
-                Controller.Broker(1, uuid: 9) with
-                {
-                    FormatLevelMax = ClusterFeatures.UncleanElectionLevel,
-                }
-            )
-        );
+        _controller.Run(_controller.Machine.DecideRegisterBroker(Controller.Broker(1, uuid: 9)));
 
         var result = _controller.Machine.DecideUncleanElection([("single", 0)], ReplicaSurvey.None).Result.Single();
 
@@ -325,13 +296,9 @@ public class UncleanElectionTests
             Voters = [.. Enumerable.Range(1, 5).Select(_controller.Identity)],
         };
 
-    private static Controller LedBy(int leader, int level = ClusterFeatures.UncleanElectionLevel)
+    private static Controller LedBy(int leader)
     {
-        var controller = new Controller(0, level);
-        for (var id = 1; id <= 5; id++)
-            controller.Run(
-                controller.Machine.DecideRegisterBroker(Controller.Broker(id) with { FormatLevelMax = level })
-            );
+        var controller = new Controller(brokers: 5);
         controller.Run(controller.Machine.DecideCreateTopics([controller.Assigned("t", [1, 2, 3, 4, 5])], false));
         controller.Report(leader, "t", 0, epoch: 3, [1, 2, 3, 4, 5]);
         return controller;

@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Protocol;
@@ -7,7 +6,7 @@ namespace RaftLog.Coordination.Tests.Metadata;
 
 public class UserTests
 {
-    private readonly Controller _controller = NewController();
+    private readonly Controller _controller = new();
 
     [Fact]
     public void A_user_exists_as_long_as_there_is_a_credential()
@@ -104,25 +103,6 @@ public class UserTests
     }
 
     [Fact]
-    public void No_user_is_written_while_a_broker_of_the_previous_release_cannot_read_it()
-    {
-        var controller = new Controller(2, ClusterFeatures.FormatLevelMax);
-        controller.Run(
-            controller.Machine.DecideRegisterBroker(
-                Controller.Broker(1) with
-                {
-                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
-                }
-            )
-        );
-
-        var decision = controller.Machine.DecideAlterScramCredentials([Given("alice", ScramMechanism.Sha256)]);
-
-        Assert.Empty(decision.Records);
-        Assert.Equal(ErrorCode.UnsupportedVersion, decision.Result.Single().Error);
-    }
-
-    [Fact]
     public void The_text_of_a_credential_shows_none_of_its_bytes()
     {
         var record = new SetScramCredentialRecord(
@@ -137,20 +117,6 @@ public class UserTests
             record.ToString(),
             StringComparison.Ordinal
         );
-    }
-
-    private static Controller NewController()
-    {
-        var controller = new Controller(1, ClusterFeatures.FormatLevelMax);
-        controller.Run(
-            controller.Machine.DecideRegisterBroker(
-                Controller.Broker(1) with
-                {
-                    FormatLevelMax = ClusterFeatures.FormatLevelMax,
-                }
-            )
-        );
-        return controller;
     }
 
     private static ScramAlteration Given(

@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -14,7 +13,7 @@ public class WitnessTests
     [InlineData(4, 5)]
     public void An_even_replica_count_gets_a_witness_on_a_separate_broker(short factor, int voters)
     {
-        var controller = Brokers(5);
+        var controller = new Controller(5);
 
         var created = controller.Create("t", 20, factor);
 
@@ -31,7 +30,7 @@ public class WitnessTests
     [Fact]
     public void Witnesses_are_spread_evenly()
     {
-        var controller = Brokers(5);
+        var controller = new Controller(5);
 
         controller.Create("t", 50, 2);
         controller.Run(controller.Machine.DecideCreatePartitions([new() { Topic = "t", Count = 100 }], false));
@@ -44,7 +43,7 @@ public class WitnessTests
     [Fact]
     public void A_witness_prefers_a_rack_without_a_replica()
     {
-        var controller = Brokers(6, static id => $"rack{id % 3}");
+        var controller = new Controller(6, static id => $"rack{id % 3}");
 
         controller.Create("t", 30, 2);
 
@@ -56,7 +55,7 @@ public class WitnessTests
     [Fact]
     public void Replicas_that_a_client_chose_get_a_witness_as_well()
     {
-        var controller = Brokers(3);
+        var controller = new Controller(3);
 
         controller.Run(controller.Machine.DecideCreateTopics([controller.Assigned("t", [1, 3])], false));
         controller.Run(
@@ -82,28 +81,9 @@ public class WitnessTests
     }
 
     [Fact]
-    public void There_is_no_witness_while_a_broker_of_an_earlier_release_is_registered()
-    {
-        var controller = new Controller(3, ClusterFeatures.WitnessLevel);
-        Register(controller, 1, 2);
-        controller.Create("t", 3, 2);
-        Assert.All(controller.Topic("t").Partitions, static p => Assert.Equal(2, p.Assignment.Length));
-        Assert.Empty(MetadataMachine.DecideReconcileWitnesses(controller.Image).Records);
-
-        Register(controller, 3);
-        for (var i = 0; i < 3; i++)
-            Lead(controller, i);
-        ReconcileWitnesses(controller);
-
-        Assert.All(controller.Topic("t").Partitions, static p =>
-            Assert.Equal((true, false, 3), (p.HasTarget, p.IsReassigning, p.Target.Length))
-        );
-    }
-
-    [Fact]
     public void Without_a_free_broker_the_witness_is_added_when_the_next_broker_registers()
     {
-        var controller = Brokers(2);
+        var controller = new Controller(2);
         controller.Create("t", 1, 2);
         Lead(controller, 0);
         ReconcileWitnesses(controller);
@@ -124,7 +104,7 @@ public class WitnessTests
     [Fact]
     public void A_fenced_broker_gets_a_witness_only_of_a_new_partition()
     {
-        var controller = Brokers(3);
+        var controller = new Controller(3);
         controller.Run(controller.Machine.DecideFenceBroker(new NodeId(3), fenced: true));
         controller.Run(
             controller.Machine.DecideCreateTopics(
@@ -143,7 +123,7 @@ public class WitnessTests
     [Fact]
     public void Many_partitions_get_their_witnesses_a_few_at_a_time()
     {
-        var controller = Brokers(2);
+        var controller = new Controller(2);
         controller.Create("t", 110, 2);
         for (var i = 0; i < 110; i++)
             Lead(controller, i);
@@ -167,7 +147,7 @@ public class WitnessTests
     [Fact]
     public void A_partition_without_a_majority_is_left_alone_until_it_has_one()
     {
-        var controller = Brokers(2);
+        var controller = new Controller(2);
         controller.Create("t", 1, 2);
         Lead(controller, 0);
         Register(controller, 3);
@@ -199,7 +179,7 @@ public class WitnessTests
     [InlineData(3, 0)]
     public void A_reassignment_does_not_wait_for_a_witness_on_an_unregistered_broker(int brokers, int witnesses)
     {
-        var controller = Brokers(brokers);
+        var controller = new Controller(brokers);
         controller.Run(controller.Machine.DecideCreateTopics([controller.Assigned("t", [1])], false));
         Lead(controller, 0);
         controller.Reassign("t", 0, [1, 2]);
@@ -223,7 +203,7 @@ public class WitnessTests
         var before = controller.Partition("t").Assignment[^1];
         controller.Run(controller.Machine.DecideFenceBroker(before.Node, fenced: true));
 
-        controller.Run(controller.Machine.DecideRegisterBroker(Newest(3, uuid: 9)));
+        controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(3, uuid: 9)));
 
         var after = controller.Partition("t").Target[^1];
         Assert.Equal((before.Node, true), (after.Node, after.IsWitness));
@@ -298,38 +278,19 @@ public class WitnessTests
         Assert.Equal([1, 2], controller.Partition("t").State.InSync.Select(static n => n.Value));
     }
 
-    /// <summary>Brokers that can all hold witnesses.</summary>
-    private static Controller Brokers(int count, Func<int, string?>? rack = null)
-    {
-        var controller = new Controller(0, ClusterFeatures.WitnessLevel);
-        for (var id = 1; id <= count; id++)
-            Assert.True(
-                controller
-                    .Run(controller.Machine.DecideRegisterBroker(Newest(id) with { Rack = rack?.Invoke(id) }))
-                    .Succeeded
-            );
-        return controller;
-    }
-
-    /// <summary>Such a cluster with a one-partition topic on brokers 1 and 2, led by broker 1.</summary>
+    /// <summary>A cluster with a one-partition topic on brokers 1 and 2, led by broker 1.</summary>
     private static Controller WithTopic(int brokers)
     {
-        var controller = Brokers(brokers);
+        var controller = new Controller(brokers);
         controller.Run(controller.Machine.DecideCreateTopics([controller.Assigned("t", [1, 2])], false));
         Lead(controller, 0);
         return controller;
     }
 
-    private static BrokerImage Newest(int id, int uuid = 0) =>
-        Controller.Broker(id, uuid: uuid) with
-        {
-            FormatLevelMax = ClusterFeatures.WitnessLevel,
-        };
-
     private static void Register(Controller controller, params int[] ids)
     {
         foreach (var id in ids)
-            Assert.True(controller.Run(controller.Machine.DecideRegisterBroker(Newest(id))).Succeeded);
+            Assert.True(controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(id))).Succeeded);
     }
 
     private static void ReconcileWitnesses(Controller controller) =>

@@ -39,10 +39,13 @@ public sealed class TransactionMachineTests
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    public void A_producer_needs_a_new_id_after_the_coordinator_has_lost_records(int lostRecords)
+    [InlineData(1, ControlRecordType.Abort)]
+    [InlineData(2, ControlRecordType.Commit)]
+    [InlineData(3, ControlRecordType.Abort)]
+    public void A_producer_needs_a_new_id_after_the_coordinator_has_lost_records(
+        int lostRecords,
+        ControlRecordType marker
+    )
     {
         var producer = _bench.Begin();
         _bench.End(producer, commits: true, isV2: false);
@@ -53,7 +56,7 @@ public sealed class TransactionMachineTests
         elected.Log.AddRange(_bench.Log.SkipLast(lostRecords));
         elected.Load(term: 2, BranchAt(elected.Log.Count));
         while (elected.Orders.Count > 0)
-            Assert.Equal(ControlRecordType.Abort, elected.WriteMarkers().Marker.Type);
+            Assert.Equal(marker, elected.WriteMarkers().Marker.Type);
 
         Assert.Equal(ErrorCode.InvalidProducerIdMapping, elected.End(producer, commits: true, isV2: false).Error);
         var next = elected.Ask(new InitProducer(Id, producer, TimeoutMs) { SpareProducerId = 7 }).Given;

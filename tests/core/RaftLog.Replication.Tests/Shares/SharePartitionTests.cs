@@ -12,13 +12,7 @@ public sealed class SharePartitionTests
 
     private readonly ShareTable _follower = new();
     private readonly SuspectLocks _suspects = new();
-    private ShareContext _context = new(
-        new() { HasDeadLetters = true, StoresFailures = true },
-        1000,
-        0,
-        Offset.Zero,
-        0
-    );
+    private ShareContext _context = new(new() { HasDeadLetters = true }, 1000, 0, Offset.Zero, 0);
     private List<LogRun> _log = [new(new Offset(10), Batch)];
     private SharePartition _leader;
 
@@ -273,7 +267,7 @@ public sealed class SharePartitionTests
     [Fact]
     public void Acknowledgement_sizes_are_bounded_and_never_too_low()
     {
-        var sizes = new Partitions.CommandSizes(static () => true);
+        var sizes = new Partitions.CommandSizes();
         for (var i = 0; i < 100_000; i++)
             sizes.Add(new LogIndex(i), new Offset(i), 100);
 
@@ -306,12 +300,22 @@ public sealed class SharePartitionTests
         Assert.Equal("0-0#1 6-9#1", Acquire());
     }
 
-    [Theory]
-    [InlineData(false, "0301010101" + "0167010202" + "0001010000" + "000100018008")]
-    [InlineData(true, "0302010101" + "0167010202" + "0001010000000000" + "000100018008020000")]
-    public void The_stored_format_is_fixed_and_every_truncation_is_rejected(bool storesFailures, string expected)
+    [Fact]
+    public void A_command_of_version_1_is_read_without_failure_causes()
     {
-        Configure(s => s with { StoresFailures = storesFailures });
+        var command = ShareCommand.Read(
+            Convert.FromHexString("0301010101" + "0167010202" + "0001010000" + "000100018008")
+        );
+
+        Assert.Equal(
+            "0302010101" + "0167010202" + "0001010000000000" + "000100018008000000",
+            Convert.ToHexString(command.ToBytes())
+        );
+    }
+
+    [Fact]
+    public void The_stored_format_is_fixed_and_every_truncation_is_rejected()
+    {
         Acquire();
         Acknowledge(0, 1, Accept);
         Acknowledge(2, 2, Release, delayMs: 23);
@@ -319,7 +323,10 @@ public sealed class SharePartitionTests
 
         var bytes = _follower.ToCheckpoint();
 
-        Assert.Equal(expected, Convert.ToHexString(bytes));
+        Assert.Equal(
+            "0302010101" + "0167010202" + "0001010000000000" + "000100018008020000",
+            Convert.ToHexString(bytes)
+        );
         Assert.All(Enumerable.Range(0, bytes.Length), length =>
             Assert.Throws<InvalidDataException>(() => ShareCommand.Read(bytes.AsSpan(0, length)))
         );

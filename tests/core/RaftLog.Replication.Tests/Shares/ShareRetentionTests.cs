@@ -37,11 +37,11 @@ public sealed class ShareRetentionTests : IShareHost, IShareReaderLookup
         second.Pass(30);
         Assert.Equal(0, second.Partition.Status.LogStartOffset.Value);
 
-        second.Produce(50);
+        second.Produce(70);
         second.Pass(30);
 
         // About 60 records fit. Evicted records expire in whole rows of the catalog, which may span many objects.
-        Assert.InRange(second.Partition.Status.LogStartOffset.Value, isTiered ? 1 : 30, 45);
+        Assert.InRange(second.Partition.Status.LogStartOffset.Value, isTiered ? 1 : 50, 65);
     }
 
     [Theory]
@@ -169,7 +169,6 @@ public sealed class ShareRetentionTests : IShareHost, IShareReaderLookup
         new()
         {
             HasDeadLetters = _hasDeadLetters,
-            StoresFailures = true,
             InFlightMax = 20,
             LockDurationMs = int.MaxValue,
         };

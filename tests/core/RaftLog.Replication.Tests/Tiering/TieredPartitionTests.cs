@@ -89,7 +89,8 @@ public class TieredPartitionTests
         broker.Partition.Configure(TieredBroker.Evicting with { RetentionBytes = 44_000 });
         broker.Pass(9);
 
-        Assert.InRange(broker.Partition.Status.LogStartOffset.Value, 85, 120);
+        // About 110 records fit, and evicted records expire in whole rows of the catalog.
+        Assert.InRange(broker.Partition.Status.LogStartOffset.Value, 60, 95);
         Assert.Equal(ReadStatus.OffsetOutOfRange, broker.Read(0).Status);
         Assert.Contains(oldest, broker.DataKeys);
         broker.Partition.Configure(TieredBroker.Evicting with { RetentionMs = 1000 });
@@ -119,13 +120,10 @@ public class TieredPartitionTests
     /// <summary>
     /// Each of the 30 records is uploaded and evicted alone, so the catalogs are larger than the records.
     /// </summary>
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Catalogs_count_towards_retention_bytes_only_at_an_old_format_level(bool isCurrentLevel)
+    [Fact]
+    public void Catalogs_do_not_count_towards_retention_bytes()
     {
         using var broker = new TieredBroker();
-        broker.Broker.Host.StoresCommandSizes = isCurrentLevel;
         broker.Open(TieredBroker.Evicting with { RetentionBytes = 16_000 });
 
         for (var i = 0; i < 30; i++)
@@ -134,7 +132,7 @@ public class TieredPartitionTests
             broker.Pass(6);
         }
 
-        Assert.Equal(isCurrentLevel, broker.Partition.Status.LogStartOffset == Offset.Zero);
+        Assert.Equal(Offset.Zero, broker.Partition.Status.LogStartOffset);
     }
 
     [Fact]

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using RaftLog.Cli.Tests;
-using RaftLog.Configs;
 using RaftLog.Server.Configuration;
 using RaftLog.Testing;
 using RaftLog.TestKit.Brokers;
@@ -35,7 +34,6 @@ public sealed class LiveCluster : IAsyncLifetime
     private bool _isSteady = true;
     private TimeSpan? _uploadInterval;
     private TimeSpan? _stableAfter;
-    private int _formatLevel = ClusterFeatures.FormatLevelMax;
     private bool _allowsEveryoneIfNoAcl;
 
     internal TestCluster Cluster { get; private set; } = null!;
@@ -71,7 +69,6 @@ public sealed class LiveCluster : IAsyncLifetime
         TimeSpan? uploadInterval = null,
         TimeSpan? stableAfter = null,
         LiveCluster? mirrorSource = null,
-        int formatLevel = ClusterFeatures.FormatLevelMax,
         bool allowsEveryoneIfNoAcl = false,
         string? mirroredRegistryUrl = null
     )
@@ -82,7 +79,6 @@ public sealed class LiveCluster : IAsyncLifetime
             _isSteady = isSteady,
             _uploadInterval = uploadInterval,
             _stableAfter = stableAfter,
-            _formatLevel = formatLevel,
             _allowsEveryoneIfNoAcl = allowsEveryoneIfNoAcl,
             Store = store,
             MirrorSource = mirrorSource,
@@ -124,7 +120,6 @@ public sealed class LiveCluster : IAsyncLifetime
                 AutoCreateTopics = false,
                 ObjectStore = Store,
                 SessionTimeout = sessionTimeout,
-                FormatLevelMax = _formatLevel,
                 Alter = options =>
                 {
                     Alter(options, token);

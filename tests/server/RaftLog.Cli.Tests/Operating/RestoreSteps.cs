@@ -1,5 +1,4 @@
 using RaftLog.Cli.Groups;
-using RaftLog.Configs;
 using RaftLog.Primitives;
 using RaftLog.Testing;
 
@@ -60,18 +59,12 @@ internal static class RestoreSteps
     }
 
     internal static async Task<(TestObjectStore Store, CliScenario Scene)> LoseAsync(
-        Func<CliScenario, Task>? more = null,
-        int formatLevel = ClusterFeatures.FormatLevelMax
+        Func<CliScenario, Task>? more = null
     )
     {
         // A periodic upload would add what the test means to lose.
         var store = new TestObjectStore();
-        await using var live = await LiveCluster.StartAsync(
-            1,
-            store: store,
-            uploadInterval: TimeSpan.FromDays(1),
-            formatLevel: formatLevel
-        );
+        await using var live = await LiveCluster.StartAsync(1, store: store, uploadInterval: TimeSpan.FromDays(1));
         var scene = await BackedUpAsync(live);
         await (more?.Invoke(scene) ?? Task.CompletedTask);
         return (store, scene);

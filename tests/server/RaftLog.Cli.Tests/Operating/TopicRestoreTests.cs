@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Primitives;
 using RaftLog.Testing;
@@ -183,9 +182,11 @@ public class TopicRestoreTests
         var restore = scene.Shell.Start(scene.Own("topic restore orders --replace --yes"));
         await planned;
 
-        (await restore.InterruptAsync()).Expect(ExitCode.Interrupted);
+        var stopped = await restore.InterruptAsync();
         interrupted.SetResult();
 
+        stopped.Expect(ExitCode.Interrupted);
+        Assert.Contains("may still take effect", stopped.Error, StringComparison.Ordinal);
         await scene.Shell.UntilAsync(scene.Own("topic describe orders -o json"), outcome =>
             outcome.ExitCode == ExitCode.Success
             && !outcome.Out.Contains(replaced.ToKafkaString(), StringComparison.Ordinal)
@@ -276,12 +277,10 @@ public class TopicRestoreTests
         Assert.Equal([1, 1, 1], (await live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, Ct)).Values);
     }
 
-    [Theory]
-    [InlineData(ClusterFeatures.BranchLevel - 1, 0)]
-    [InlineData(ClusterFeatures.BranchLevel, 1)]
-    public async Task The_offsets_of_a_topic_that_was_created_again_skip_no_restored_record(int formatLevel, long kept)
+    [Fact]
+    public async Task The_offsets_of_a_topic_that_was_created_again_skip_no_restored_record()
     {
-        await using var live = await LiveCluster.StartAsync(1, store: new(), formatLevel: formatLevel);
+        await using var live = await LiveCluster.StartAsync(1, store: new());
         var scene = await BackedUpAsync(live);
         var topicId = (await live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Id.ToKafkaString();
         await scene.DoAsync("topic delete orders --yes");
@@ -291,16 +290,14 @@ public class TopicRestoreTests
 
         await scene.DoAsync($"topic restore orders --id={topicId} --replace --yes");
 
-        // With branches, the other two partitions still have the deleted topic's offsets.
-        Assert.Equal([(0, ""), (kept, ""), (kept, "")], await ListCommitsAsync(live, scene));
+        // The other two partitions still have the deleted topic's offsets.
+        Assert.Equal([(0, ""), (1, ""), (1, "")], await ListCommitsAsync(live, scene));
     }
 
-    [Theory]
-    [InlineData(ClusterFeatures.BranchLevel - 1)]
-    [InlineData(ClusterFeatures.BranchLevel)]
-    public async Task A_replacement_keeps_the_metadata_that_describes_restored_records(int formatLevel)
+    [Fact]
+    public async Task A_replacement_keeps_the_metadata_that_describes_restored_records()
     {
-        await using var live = await LiveCluster.StartAsync(1, store: new(), formatLevel: formatLevel);
+        await using var live = await LiveCluster.StartAsync(1, store: new());
         var scene = await BackedUpAsync(live);
         var redriven = new FinishedLetters();
         redriven.Add(1, 3);

@@ -17,10 +17,9 @@ internal sealed class BalancerModel
     private readonly Dictionary<RaftGroupId, long> _sizes = [];
 
     /// <param name="racks">One rack per broker; '-' for none.</param>
-    /// <param name="formatLevel">The cluster's format level.</param>
-    internal BalancerModel(string racks, int formatLevel = ClusterFeatures.FormatLevelMax)
+    internal BalancerModel(string racks)
     {
-        Machine = new(new ConfigLookup(new(1), StaticConfigs.Empty)) { FormatLevelMax = formatLevel };
+        Machine = new(new ConfigLookup(new(1), StaticConfigs.Empty));
         Run(Machine.DecideForm([1, 2, 3]));
         foreach (var rack in racks)
             AddBroker(rack);

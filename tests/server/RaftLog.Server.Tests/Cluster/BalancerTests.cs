@@ -184,12 +184,11 @@ public sealed class BalancerTests
     }
 
     [Fact]
-    public void A_load_keeps_its_uptime_and_a_load_of_the_previous_release_has_none()
+    public void A_load_keeps_its_uptime()
     {
         var load = new BrokerLoad(1, 2, new Dictionary<Primitives.RaftGroupId, long>());
 
-        Assert.Null(BrokerLoad.Decode(load.Encode()).Uptime);
-        Assert.Equal(4, BrokerLoad.Decode((load with { Uptime = TimeSpan.FromSeconds(4) }).Encode()).Uptime?.Seconds);
+        Assert.Equal(4, BrokerLoad.Decode((load with { Uptime = TimeSpan.FromSeconds(4) }).Encode()).Uptime.Seconds);
     }
 
     [Fact]

@@ -1,7 +1,6 @@
 using System.Buffers;
 using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
-using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Primitives;
 using RaftLog.Server.Cluster.History;

@@ -51,16 +51,6 @@ public sealed class RackPlacementTests
     }
 
     [Fact]
-    public void The_metadata_votes_stay_on_the_seeds_while_a_downgrade_is_possible()
-    {
-        var model = new BalancerModel("aaabc", ClusterFeatures.VoterSpreadLevel - 1);
-
-        Assert.Equal(BalancerStatus.Constrained, model.Converge());
-        Assert.Equal([1, 2, 3], model.Machine.Image.MetadataVoters);
-        Assert.Contains("needs format level", model.Step().Status.Detail, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void A_majority_in_one_rack_is_not_balanced_while_full_disks_prevent_the_correction()
     {
         var model = new BalancerModel("abca") { Capacities = { [3] = 0 } };

@@ -14,19 +14,14 @@ public class ReplicaSurveyTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    // A null error is a response without replicas. The third error has the wording of release 0.2.0.
+    // A null error is a response without replicas.
     [Theory]
-    [InlineData(6, null, Waits)]
-    [InlineData(6, "Node 2 at broker.test:9093 cannot be reached: Connection refused.", IsLost)]
-    [InlineData(6, "This broker does not answer calls of kind 35 (DescribeReplicas).", Waits)]
-    [InlineData(ClusterFeatures.FormatLevelMax, null, IsLost)]
-    public async Task An_election_waits_for_a_fenced_broker_only_if_it_may_be_starting(
-        int formatLevelMax,
-        string? error,
-        string expected
-    )
+    [InlineData("Node 2 at broker.test:9093 cannot be reached: Connection refused.", IsLost)]
+    [InlineData("This broker does not answer calls of kind 35 (DescribeReplicas).", Waits)]
+    [InlineData(null, IsLost)]
+    public async Task An_election_waits_for_a_fenced_broker_only_if_it_may_be_starting(string? error, string expected)
     {
-        var cluster = await ClusterWithFencedReplicaAsync(formatLevelMax);
+        var cluster = await ClusterWithFencedReplicaAsync();
         var peers = new FakePeerCalls(
             (_, _, _) =>
                 error is null
@@ -47,15 +42,10 @@ public class ReplicaSurveyTests
         Assert.Contains(expected, Assert.Single(results).Message, StringComparison.Ordinal);
     }
 
-    private static async Task<TestClusterMetadata> ClusterWithFencedReplicaAsync(int formatLevelMax)
+    private static async Task<TestClusterMetadata> ClusterWithFencedReplicaAsync()
     {
-        var cluster = new TestClusterMetadata(Guid.NewGuid(), StaticConfigs.Create([], out _), static (_, _) => { }, 6);
-        var broker = cluster.Image.Brokers[1] with
-        {
-            Id = new NodeId(2),
-            NodeUuid = Guid.NewGuid(),
-            FormatLevelMax = formatLevelMax,
-        };
+        var cluster = new TestClusterMetadata(Guid.NewGuid(), StaticConfigs.Create([], out _), static (_, _) => { });
+        var broker = cluster.Image.Brokers[1] with { Id = new NodeId(2), NodeUuid = Guid.NewGuid() };
         var topic = new NewTopic
         {
             Name = "orders",

@@ -1,4 +1,3 @@
-using RaftLog.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
@@ -11,13 +10,13 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>How configs and the format level reach the cleaner.</summary>
+/// <summary>How configs reach the cleaner.</summary>
 public sealed class CompactionTests
 {
     [Fact]
-    public async Task Compaction_starts_at_its_format_level_and_follows_the_configs()
+    public async Task Compaction_follows_the_configs()
     {
-        await using var cluster = await BrokerCluster.FormedAsync(1, ClusterFeatures.CompactionLevel - 1);
+        await using var cluster = await BrokerCluster.FormedAsync(1);
         using (var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]))
         {
             await client.CreateTopicAsync(
@@ -32,9 +31,7 @@ public sealed class CompactionTests
             Assert.Equal(ErrorCode.None, (await client.ProduceAsync("latest", batch)).ErrorCode);
         }
 
-        Assert.Null(Replica()!.Settings.Compaction);
         await cluster.StopAsync(1);
-        cluster.FormatLevelMax = ClusterFeatures.CompactionLevel;
         await cluster.StartAsync(1, static options =>
         {
             options.TopicDefaults["log.cleaner.backoff.ms"] = "0";

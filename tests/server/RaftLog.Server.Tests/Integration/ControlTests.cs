@@ -254,7 +254,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public void A_heartbeat_carries_its_time_and_its_hold_after_the_fields_that_earlier_releases_read()
+    public void A_heartbeat_carries_its_time_and_its_hold()
     {
         var beat = Beat(applied: 5);
         var bytes = (
@@ -265,11 +265,8 @@ public sealed class ControlTests
             }
         ).Encode();
 
-        Assert.Equal(77, BrokerHeartbeatMessage.Decode(bytes).Clock?.ToUnixTimeMilliseconds());
+        Assert.Equal(77, BrokerHeartbeatMessage.Decode(bytes).Clock.ToUnixTimeMilliseconds());
         Assert.True(BrokerHeartbeatMessage.Decode(bytes).HoldsFormatLevel);
-        Assert.False(BrokerHeartbeatMessage.Decode(bytes[..^1]).HoldsFormatLevel);
-        Assert.Equal(beat.Encode().ToArray(), bytes[..^9].ToArray());
-        Assert.Null(BrokerHeartbeatMessage.Decode(bytes[..^9]).Clock);
     }
 
     [Fact]

@@ -10,38 +10,24 @@ using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Integration;
 
-/// <summary>A cluster that was formed without transactions and compaction gets them, one broker at a time.</summary>
+/// <summary>An upgraded cluster keeps its feature levels until the operator raises them.</summary>
 public sealed class UpgradeTests : IAsyncDisposable
 {
     private static readonly int[] Ids = [1, 2, 3];
 
-    private readonly TransactionCluster _cluster = new(
-        new BrokerCluster(Ids.Length) { FormatLevelMax = ClusterFeatures.TransactionsLevel - 1 }
-    );
+    private readonly TransactionCluster _cluster = new(new BrokerCluster(Ids.Length));
 
     [Fact]
-    public async Task Transactions_and_compaction_begin_with_the_last_broker_and_protocol_v2_with_its_feature()
+    public async Task Protocol_v2_begins_with_its_feature_and_offsets_survive_compaction()
     {
         await Task.WhenAll(Ids.Select(_cluster.StartBrokerAsync));
+        Assert.Equal(ErrorCode.None, await SetFeatureAsync(0));
         var client = await OffsetProducer.StartAsync(_cluster);
         await client.CommitAsync(7, "early");
 
         // More than a compacted internal topic's segment size, and far less than this topic's segment.bytes.
         for (var i = 0; i < 22; i++)
             await client.CommitAsync(1, records: 50);
-        await BrokerCluster.EventuallyAsync(() => _cluster.Nodes.Log.HasMessage("__consumer_offsets is not compacted"));
-
-        _cluster.Nodes.FormatLevelMax = ClusterFeatures.TransactionsLevel;
-        foreach (var id in Ids)
-        {
-            Assert.Equal([ErrorCode.TransactionalIdAuthorizationFailed], await client.TrySendAsync(99));
-            Assert.Equal(ErrorCode.InvalidUpdateVersion, await UpgradeFeatureAsync());
-            await EveryReplicaAsync(static replica =>
-                replica.SizeInBytes > 4 << 20 && replica.Settings.Compaction is null
-            );
-            await _cluster.Nodes.StopAsync(id);
-            await _cluster.StartBrokerAsync(id);
-        }
 
         await EveryReplicaAsync(static replica => replica.Settings.Compaction?.DeleteRetentionMs == 300_000);
         await client.InitAsync();
@@ -49,7 +35,7 @@ public sealed class UpgradeTests : IAsyncDisposable
         Assert.DoesNotContain(_cluster.Nodes.Brokers, HasProtocolV2);
 
         // A transaction that began before the feature upgrade ends with its original protocol.
-        Assert.Equal(ErrorCode.None, await UpgradeFeatureAsync());
+        Assert.Equal(ErrorCode.None, await SetFeatureAsync(2));
         await BrokerCluster.EventuallyAsync(() => _cluster.Nodes.Brokers.All(HasProtocolV2));
         await client.EndAsync(commits: true);
         Assert.Equal(2, await client.StablePositionAsync());
@@ -78,11 +64,19 @@ public sealed class UpgradeTests : IAsyncDisposable
             _cluster.Nodes.Brokers.All(broker => OffsetsOn(broker) is { } replica && holds(replica))
         );
 
-    private Task<ErrorCode> UpgradeFeatureAsync()
+    private Task<ErrorCode> SetFeatureAsync(short level)
     {
         var request = new UpdateFeaturesRequest
         {
-            FeatureUpdates = [new() { Feature = ClusterFeatures.TransactionVersion, MaxVersionLevel = 2 }],
+            FeatureUpdates =
+            [
+                new()
+                {
+                    Feature = ClusterFeatures.TransactionVersion,
+                    MaxVersionLevel = level,
+                    UpgradeType = 2,
+                },
+            ],
         };
         return _cluster.ErrorAsync<UpdateFeaturesResponse>(request, 2);
     }

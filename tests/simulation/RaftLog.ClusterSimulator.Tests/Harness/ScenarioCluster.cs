@@ -55,11 +55,11 @@ internal sealed class ScenarioCluster
 
     internal RecordedLog Log { get; } = new();
 
-    /// <inheritdoc cref="SimulatedCluster.FormatLevelMax"/>
-    internal int FormatLevelMax
+    /// <inheritdoc cref="SimulatedCluster.FormatLevels"/>
+    internal (int Min, int Max) FormatLevels
     {
-        get => _cluster.FormatLevelMax;
-        set => _cluster.FormatLevelMax = value;
+        get => _cluster.FormatLevels;
+        set => _cluster.FormatLevels = value;
     }
 
     /// <summary>The configured <c>cluster.id</c>; null for a random id.</summary>
@@ -71,13 +71,9 @@ internal sealed class ScenarioCluster
 
     internal ScenarioBroker this[int id] => new(_cluster, _cluster[id]);
 
-    internal static async Task<ScenarioCluster> FormedAsync(
-        int seeds,
-        int formatLevelMax = ClusterFeatures.FormatLevelMax,
-        bool hasLongTimeouts = false
-    )
+    internal static async Task<ScenarioCluster> FormedAsync(int seeds, bool hasLongTimeouts = false)
     {
-        var cluster = new ScenarioCluster(seeds, hasLongTimeouts) { FormatLevelMax = formatLevelMax };
+        var cluster = new ScenarioCluster(seeds, hasLongTimeouts);
         await cluster.StartAllAsync([.. Enumerable.Range(1, seeds)]);
         return cluster;
     }

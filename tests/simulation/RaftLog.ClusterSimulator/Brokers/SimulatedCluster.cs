@@ -40,8 +40,9 @@ internal sealed class SimulatedCluster
 
     internal MemoryPeers Peers { get; }
 
-    /// <summary>The highest format level of the brokers that start from now on. Simulates another release.</summary>
-    internal int FormatLevelMax { get; set; } = ClusterFeatures.FormatLevelMax;
+    /// <summary>The format levels of the brokers that start from now on. Simulates a later release.</summary>
+    internal (int Min, int Max) FormatLevels { get; set; } =
+        (ClusterFeatures.FormatLevelMin, ClusterFeatures.FormatLevelMax);
 
     /// <summary>Null selects the product's timing of broker sessions.</summary>
     internal SessionOptions? Sessions { get; init; }

@@ -93,7 +93,7 @@ internal sealed class ShareLedger(World world, int partition, string groupId, Sh
         {
             var isLost = range.Cause is FailureCause.Disconnected or FailureCause.LockExpired;
             Require(!isLost || _isolated.Contains(offset), "OnlyIsolatedRecordsFailByACrash", offset);
-            Require(!settings.StoresFailures || range.Cause != FailureCause.None, "LettersHaveACause", offset);
+            Require(range.Cause != FailureCause.None, "LettersHaveACause", offset);
             Require(range.Cause != FailureCause.Rejected || range.Reason is not null, "LettersHaveAReason", offset);
             _ended.Add(offset);
         }

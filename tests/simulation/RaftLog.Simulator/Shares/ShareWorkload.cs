@@ -23,7 +23,6 @@ internal sealed class ShareWorkload
     internal ShareWorkload(World world, int partitions, Network network, IReadOnlyList<Node> nodes, Clients clients)
     {
         (_world, _network, _nodes, _transport) = (world, network, nodes, new(world, network, nodes, clients));
-        var storesFailures = world.Random.Chance(0.8);
         for (var i = 0; i < 2 * partitions; i++)
         {
             var settings = new ShareSettings
@@ -35,7 +34,6 @@ internal sealed class ShareWorkload
                 RetryBackoffMs = world.Random.Chance(0.5) ? [] : [20, 300],
                 OnlyStable = i % 2 == 0,
                 HasDeadLetters = true,
-                StoresFailures = storesFailures,
             };
             _ledgers.Add(new ShareLedger(world, i / 2, $"g{i % 2}", settings));
         }

@@ -16,12 +16,9 @@ internal sealed class TransactionCluster(BrokerCluster nodes) : IAsyncDisposable
 {
     internal BrokerCluster Nodes => nodes;
 
-    internal static async Task<TransactionCluster> StartAsync(
-        int brokers,
-        int formatLevel = ClusterFeatures.FormatLevelMax
-    )
+    internal static async Task<TransactionCluster> StartAsync(int brokers)
     {
-        var cluster = new TransactionCluster(new BrokerCluster(brokers) { FormatLevelMax = formatLevel });
+        var cluster = new TransactionCluster(new BrokerCluster(brokers));
         await Task.WhenAll(Enumerable.Range(1, brokers).Select(cluster.StartBrokerAsync));
         return cluster;
     }

@@ -1,11 +1,8 @@
-using RaftLog.Configs;
-using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Decisions;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster.Network;
-using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 using RaftLog.TestKit.Brokers;
 using static RaftLog.Server.Tests.CoordinatorRuntime.Transactions.TransactionRequests;
 
@@ -93,55 +90,6 @@ public sealed class TransactionFailoverTests
             await producer.SendAsync($"on-{broker}", "second");
 
         Assert.Equal(calls, cluster.Nodes.Network.Calls[PeerCallKind.JoinTransactions]);
-    }
-
-    [Fact]
-    public async Task Transactions_are_refused_until_the_last_broker_is_upgraded_and_protocol_v2_waits_for_the_operator()
-    {
-        const ErrorCode Refused = ErrorCode.TransactionalIdAuthorizationFailed;
-        var upgrade = AdminRequests.Features((ClusterFeatures.TransactionVersion, 2));
-        await using var cluster = await TransactionCluster.StartAsync(3, ClusterFeatures.TransactionsLevel - 1);
-        await cluster.CreateAsync("t", 1, 2, 3);
-        cluster.Nodes.FormatLevelMax = ClusterFeatures.TransactionsLevel;
-        await RestartAsync(1);
-        await RestartAsync(2);
-
-        Assert.Equal(Refused, await cluster.ErrorAsync<FindCoordinatorResponse>(Find("tx"), 4));
-        Assert.Equal(Refused, await cluster.ErrorAsync<InitProducerIdResponse>(Init("tx"), 4));
-        Assert.Equal(Refused, await cluster.ErrorAsync<ProduceResponse>(Produce("tx", new(1, 0), "t", 0, "x"), 12));
-        Assert.Equal(
-            ErrorCode.UnsupportedForMessageFormat,
-            await cluster.ErrorAsync<WriteTxnMarkersResponse>(Marker(new(1, 0), "t"), 1)
-        );
-        Assert.EndsWith(
-            "First upgrade or unregister these brokers: 3.",
-            (await cluster.RoundTripAsync<UpdateFeaturesResponse>(upgrade, 2)).ErrorMessage,
-            StringComparison.Ordinal
-        );
-        Assert.False(cluster.Nodes.Image(1).TryGetTopic(TopicNames.TransactionState, out _));
-
-        await RestartAsync(3);
-        await BrokerCluster.EventuallyAsync(() =>
-            cluster.Nodes.Brokers.All(static broker =>
-                broker.Member.Metadata.Image.FormatLevel == ClusterFeatures.TransactionsLevel
-            )
-        );
-        var producer = await RawProducer.StartAsync(cluster, isV2: false);
-        await producer.SendAsync("t", "1");
-        await producer.EndAsync(commits: true);
-
-        Assert.Equal("1", await cluster.SettledAsync("t"));
-        Assert.False(cluster.Nodes.Image(1).Features.ContainsKey(ClusterFeatures.TransactionVersion));
-        Assert.Equal(ErrorCode.None, await cluster.ErrorAsync<UpdateFeaturesResponse>(upgrade, 2));
-        await BrokerCluster.EventuallyAsync(() =>
-            cluster.Nodes.Image(1).Features.GetValueOrDefault(ClusterFeatures.TransactionVersion) == 2
-        );
-
-        async Task RestartAsync(int broker)
-        {
-            await cluster.Nodes.StopAsync(broker);
-            await cluster.StartBrokerAsync(broker);
-        }
     }
 
     private static int After(int broker) => (broker % 3) + 1;

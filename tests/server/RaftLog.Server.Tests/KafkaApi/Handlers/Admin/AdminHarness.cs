@@ -51,9 +51,6 @@ internal sealed class AdminHarness
     private TaskCompletionSource<MetadataImage>? _change;
 
     internal AdminHarness(params (string Name, string Value)[] configs)
-        : this(ClusterFeatures.FormatLevelMax, configs) { }
-
-    internal AdminHarness(int formatLevel, params (string Name, string Value)[] configs)
     {
         var statics = StaticConfigs.Create(
             configs.Select(static c => KeyValuePair.Create(c.Name, c.Value)),
@@ -61,7 +58,7 @@ internal sealed class AdminHarness
         );
         Assert.Empty(problems);
         _quotas = new ClientQuotas(Time, new TestMetrics());
-        Cluster = new TestClusterMetadata(NodeUuid, statics, (_, after) => Changed(after), formatLevel);
+        Cluster = new TestClusterMetadata(NodeUuid, statics, (_, after) => Changed(after));
         _deadlines = new DeadlineWheel(Time);
         var coordinators = new CoordinatorServices
         {

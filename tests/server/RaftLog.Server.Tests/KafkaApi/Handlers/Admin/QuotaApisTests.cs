@@ -1,5 +1,3 @@
-using RaftLog.Configs;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 
@@ -87,19 +85,6 @@ public sealed class QuotaApisTests
             response.Entries.Select(static row => row.ErrorMessage)
         );
         Assert.Equal([7], await FindAsync(bench, strict: false));
-    }
-
-    [Fact]
-    public async Task Quota_changes_are_not_sent_to_a_controller_of_the_previous_release()
-    {
-        using var bench = new AdminHarness(ClusterFeatures.AclsLevel - 1);
-        bench.Cluster.Controller = new NodeId(2);
-        bench.Cluster.RemoteController = static (_, _, _) =>
-            throw new InvalidOperationException("It does not know the API.");
-
-        var response = await AlterAsync(bench, Entry(Bytes, 1, ("user", "alice")));
-
-        Assert.Equal(ErrorCode.UnsupportedVersion, Assert.Single(response.Entries).ErrorCode);
     }
 
     private static AlterClientQuotasRequest.EntryData Entry(

@@ -1,5 +1,3 @@
-using RaftLog.Configs;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using static RaftLog.Server.Tests.KafkaApi.Handlers.Admin.AdminRequests;
@@ -82,19 +80,6 @@ public sealed class UserApisTests
         Assert.Equal(ErrorCode.None, Assert.Single(first.Results).ErrorCode);
         Assert.Equal(ErrorCode.ResourceNotFound, Assert.Single(second.Results).ErrorCode);
         Assert.Empty((await DescribeAsync(bench, null)).Results);
-    }
-
-    [Fact]
-    public async Task User_changes_are_not_sent_to_a_controller_of_the_previous_release()
-    {
-        using var bench = new AdminHarness(ClusterFeatures.UsersLevel - 1);
-        bench.Cluster.Controller = new NodeId(2);
-        bench.Cluster.RemoteController = static (_, _, _) =>
-            throw new InvalidOperationException("It does not know the API.");
-
-        var response = await AlterAsync(bench, Upsertion("alice", 1));
-
-        Assert.Equal(ErrorCode.UnsupportedVersion, Assert.Single(response.Results).ErrorCode);
     }
 
     private static Task<AlterUserScramCredentialsResponse> AlterAsync(
