@@ -59,7 +59,6 @@ internal static class MetadataReplay
             {
                 ReplacedDirectories = image.ReplacedDirectories.SetItem(r.NodeUuid, r.Node),
             },
-            _ => throw new InvariantBrokenException($"No replay for {record.Type}"),
         };
     }
 

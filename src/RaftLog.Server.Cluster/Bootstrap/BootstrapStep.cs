@@ -3,10 +3,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.Cluster.Bootstrap;
 
 /// <summary>The next bootstrap action for a broker without a cluster.</summary>
-internal abstract record BootstrapStep
+internal closed record BootstrapStep
 {
-    private BootstrapStep() { }
-
     /// <summary>Poll again shortly, because a precondition is not met.</summary>
     /// <param name="Missing">The reason for waiting, for logging.</param>
     internal sealed record Wait(string Missing) : BootstrapStep;

@@ -118,10 +118,8 @@ public enum MetadataRecordType
 }
 
 /// <summary>One durable change of the cluster's metadata. Immutable.</summary>
-public abstract record MetadataRecord
+public closed record MetadataRecord
 {
-    private protected MetadataRecord() { }
-
     /// <summary>The record type.</summary>
     public abstract MetadataRecordType Type { get; }
 }

@@ -76,7 +76,6 @@ internal static class RecordMapping
             TopicRecoveryRecord r => new TopicRecoveryLayout { TopicId = r.TopicId, AtMs = r.AtMs },
             RestartLeaseRecord r => new RestartLeaseLayout { Holder = r.Holder.Value },
             ReplacedDirectoryRecord r => new ReplacedDirectoryLayout { NodeId = r.Node.Value, NodeUuid = r.NodeUuid },
-            _ => throw new InvariantBrokenException($"No layout for {record.Type}"),
         };
 
     public static MetadataRecord Read(
