@@ -2,6 +2,7 @@ using RaftLog.ClusterSimulator.Backups;
 using RaftLog.ClusterSimulator.Disks;
 using RaftLog.ClusterSimulator.Runtime;
 using RaftLog.ClusterSimulator.Seeds;
+using RaftLog.ClusterSimulator.Upgrades;
 
 namespace RaftLog.ClusterSimulator;
 
@@ -19,6 +20,7 @@ internal sealed record Model(string Name, Func<World, Task> Scenario)
         new("promotions", static world => SeedRun.RunAsync(world, Incident.Promotion)),
         new("backups", BackupModel.RunAsync),
         new("disks", static world => new DiskModel(world, world.Pick(Enum.GetValues<DiskFilling>())).RunAsync()),
+        new("upgrades", static world => new UpgradeModel(world, world.Pick(StoredCluster.Outdated)).RunAsync()),
     ];
 
     /// <summary>The violation is null if the seed has passed.</summary>

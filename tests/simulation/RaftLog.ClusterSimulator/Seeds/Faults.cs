@@ -76,13 +76,13 @@ internal sealed class Faults(Deployment deployment)
         {
             case Fault.Kill:
                 machine.Kill();
-                return KeepDownAsync(site, machine, duration);
+                return site.Supervisor.KeepDownAsync(machine, duration);
             case Fault.PowerCut:
-                return CutPowerAsync(site, machine, duration);
+                return site.Supervisor.CutPowerAsync(machine, duration);
             case Fault.PowerCutInWrite:
-                return CutPowerInWriteAsync(site, machine, duration);
+                return site.Supervisor.CutPowerInWriteAsync(machine, duration);
             case Fault.Blackout:
-                return Task.WhenAll(cluster.Machines.Select(each => CutPowerAsync(site, each, duration)));
+                return Task.WhenAll(cluster.Machines.Select(each => site.Supervisor.CutPowerAsync(each, duration)));
             case Fault.Pause:
                 machine.Pause(duration);
                 break;
@@ -123,27 +123,5 @@ internal sealed class Faults(Deployment deployment)
             machine.Disk.ForeignBytes = capacity - machine.Disk.UsedBytes - _world.Pick([0, 0, 4 << 10, 1 << 20]);
         await _world.DelayAsync(duration);
         machine.Disk.ForeignBytes = 0;
-    }
-
-    private Task KeepDownAsync(Site site, Machine machine, TimeSpan duration) =>
-        site.Supervisor.HoldAsync(machine, () => _world.DelayAsync(duration));
-
-    private Task CutPowerAsync(Site site, Machine machine, TimeSpan duration)
-    {
-        machine.CutPower(silence: duration);
-        return KeepDownAsync(site, machine, duration);
-    }
-
-    private async Task CutPowerInWriteAsync(Site site, Machine machine, TimeSpan duration)
-    {
-        var (disk, operations, outage) = (machine.Disk, _world.Random.Next(30), Task.CompletedTask);
-        disk.BeforeChange = (_, _) =>
-        {
-            if (operations-- == 0 && machine.Disk == disk)
-                outage = CutPowerAsync(site, machine, duration);
-        };
-        await _world.DelayAsync(duration);
-        disk.BeforeChange = null;
-        await outage;
     }
 }

@@ -28,7 +28,7 @@ internal sealed class Site
             OpenSourceNetwork = source is null ? null : process => new SourceNetwork(source.Cluster, process),
         };
         Cluster.Network.LatencyMsMax = swarm.NetworkLatencyMsMax;
-        Supervisor = new Supervisor(Cluster, swarm);
+        Supervisor = new Supervisor(Cluster, swarm.DiskLatencyMsMax, swarm.Faults.Contains(Fault.FullDisk));
         Admin = new AdminClient(new KafkaClient(Cluster, "operator"));
         Health = new HealthCheck(Admin);
     }

@@ -4,7 +4,7 @@ using RaftLog.ClusterSimulator.Runtime;
 namespace RaftLog.ClusterSimulator.Seeds;
 
 /// <summary>Starts every broker that is down, unless a fault or the operator keeps it down.</summary>
-internal sealed class Supervisor(SimulatedCluster cluster, Swarm swarm)
+internal sealed class Supervisor(SimulatedCluster cluster, double diskLatencyMsMax, bool hasSmallDisks = false)
 {
     private const long VolumeBytes = 32 << 20;
 
@@ -15,8 +15,8 @@ internal sealed class Supervisor(SimulatedCluster cluster, Swarm swarm)
     {
         if (_holds.GetValueOrDefault(machine) > 0 || machine.Process is not null)
             return;
-        machine.DiskLatencyMsMax = swarm.DiskLatencyMsMax;
-        machine.Disk.CapacityBytes = swarm.Faults.Contains(Fault.FullDisk) ? VolumeBytes : null;
+        machine.DiskLatencyMsMax = diskLatencyMsMax;
+        machine.Disk.CapacityBytes = hasSmallDisks ? VolumeBytes : null;
         var process = machine.Start();
         _world.Start(async () =>
         {
@@ -53,5 +53,28 @@ internal sealed class Supervisor(SimulatedCluster cluster, Swarm swarm)
         await outage();
         _holds[machine]--;
         Start(machine);
+    }
+
+    internal Task KeepDownAsync(Machine machine, TimeSpan duration) =>
+        HoldAsync(machine, () => _world.DelayAsync(duration));
+
+    internal Task CutPowerAsync(Machine machine, TimeSpan duration)
+    {
+        machine.CutPower(silence: duration);
+        return KeepDownAsync(machine, duration);
+    }
+
+    /// <summary>Cuts the power between two of the broker's next disk operations.</summary>
+    internal async Task CutPowerInWriteAsync(Machine machine, TimeSpan duration)
+    {
+        var (disk, operations, outage) = (machine.Disk, _world.Random.Next(30), Task.CompletedTask);
+        disk.BeforeChange = (_, _) =>
+        {
+            if (operations-- == 0 && machine.Disk == disk)
+                outage = CutPowerAsync(machine, duration);
+        };
+        await _world.DelayAsync(duration);
+        disk.BeforeChange = null;
+        await outage;
     }
 }
