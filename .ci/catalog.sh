@@ -11,8 +11,9 @@
 # `tests` and `simulator` are apart, because the second would wait for the build lock of the first.
 parts=(tests client_model clients interop simulator packages arm64 storage cluster operations kubernetes)
 
-# The previous release's commit and highest format level.
-previous_commit=bcabc252 previous_level=9
+# The commit and the highest format level of the previous release, and of the release before it.
+previous_commit=561e03f40 previous_level=12
+older_commit=bcabc252 older_level=9
 
 chaos=$PWD/tests/system/RaftLog.Chaos/bin/Release/net11.0/RaftLog.Chaos
 snippets=$PWD/tests/system/RaftLog.Snippets/bin/Release/net11.0/RaftLog.Snippets
@@ -25,6 +26,7 @@ programs=tests/system/programs
 broker=$cache/broker/raftlog-broker
 cli=$cache/cli/raftlog
 previous_broker=$(release_broker $previous_commit)
+older_broker=$(release_broker $older_commit)
 
 # Precedes a command that builds in the checkout, where two builds would write the same files.
 building=(flock "$cache/build.lock")
@@ -61,6 +63,7 @@ part_simulator() {
   job=search run "full disks" "$simulator" disks --seeds "$(seeds 30)"
   job=search run "holders of full disks" "$cluster_simulator" disks --seeds "$(seeds 50)"
   job=search run "backups" "$cluster_simulator" backups --seeds "$(seeds 50)"
+  job=search run "offline upgrades" "$cluster_simulator" upgrades --seeds "$(seeds 100)"
   for model in unclean-elections restores promotions; do
     job=search run "branches, $model" "$cluster_simulator" $model --seeds "$(seeds 30)"
   done
@@ -167,6 +170,8 @@ part_cluster() {
 
 part_operations() {
   chaos "a rolling upgrade from the previous release" upgrade --previous-broker "$previous_broker" --format-level "$previous_level"
+  chaos "an offline upgrade from an older release" offline-upgrade --previous-broker "$previous_broker" \
+    --older-broker "$older_broker" --format-level "$older_level"
   job=release chaos "a downgrade to the previous release" downgrade --previous-broker "$previous_broker" --cli "$cli"
   alone=true chaos "rolling restarts under stock clients" rolling-restarts --seed "$seed"
   chaos "replacing a broker" growth

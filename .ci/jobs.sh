@@ -80,7 +80,7 @@ count_if_passed_earlier() {
 
 # prepare: installs the packages, and builds the solution and the executables that the selected suites name.
 prepare() {
-  local commands installation
+  local commands installation commit
   mkdir -p "$cache"
   install_packages gcc xz-utils strace e2fsprogs jq chromium prometheus zsh fish iproute2 python3-yaml wine64 \
     python3-avro protobuf-compiler libprotobuf-dev libtest-json-schema-acceptance-perl &
@@ -91,13 +91,16 @@ prepare() {
   commands=$(for_each_suite print_command)
   [[ $commands != *"$broker"* ]] || publish broker "$broker"
   [[ $commands != *"$cli"* ]] || publish clients/RaftLog.Cli "$cli" clients
-  [[ $commands != *"$previous_broker"* ]] || build_release "$previous_commit" || for_each_suite skip_without_previous_broker
+  for commit in "$previous_commit" "$older_commit"; do
+    [[ $commands != *"$(release_broker "$commit")"* ]] || build_release "$commit" || for_each_suite skip_without_release
+  done
 }
 print_command() { ! is_selected "$1" || echo "${*:2}"; }
 
-skip_without_previous_broker() {
-  [[ $(print_command "$@") == *"$previous_broker"* ]] || return 0
-  skip "$1" "needs commit $previous_commit, which a shallow clone lacks (git fetch --unshallow)"
+# Uses the variable $commit of prepare.
+skip_without_release() {
+  [[ $(print_command "$@") == *"$(release_broker "$commit")"* ]] || return 0
+  skip "$1" "needs commit $commit, which a shallow clone lacks (git fetch --unshallow)"
   deselect "$1"
 }
 

@@ -8,6 +8,10 @@ internal static class Flags
         "--previous-broker",
         "The broker executable of the previous release."
     );
+    internal static readonly Flag<string> OlderBroker = Executable(
+        "--older-broker",
+        "The broker executable of the release before the previous one."
+    );
     internal static readonly Flag<string> Cli = Executable("--cli", "The executable of the raftlog command.");
     internal static readonly Flag<string?> CliOrPath = new Flag<string?>(
         Cli.Name,

@@ -225,6 +225,19 @@ internal static class Suites
         new("upgrade", "Upgrades a cluster of the previous release under load.", [PreviousBroker, Level], run =>
             new UpgradeSuite(run.Get(Flags.Broker), run.Get(PreviousBroker), run.Get(Level), run.Verdict).RunAsync()
         ),
+        new(
+            "offline-upgrade",
+            "Upgrades a cluster that is too old for a rolling upgrade.",
+            [PreviousBroker, OlderBroker, Level],
+            run =>
+                new OfflineUpgradeSuite(
+                    run.Get(Flags.Broker),
+                    run.Get(PreviousBroker),
+                    run.Get(OlderBroker),
+                    run.Get(Level),
+                    run.Verdict
+                ).RunAsync()
+        ),
         new("record-fixtures", "Records the stored data of a released broker.", [Level, Output], run =>
             new FixtureRecorder(run.Get(Flags.Broker), run.Get(Level), run.Get(Output), run.Verdict).RunAsync()
         ),

@@ -49,6 +49,14 @@ internal sealed class Inventory(ClusterAccess cluster, int formatLevel)
         return [.. _lines.Order(StringComparer.Ordinal)];
     }
 
+    /// <summary>Checks that the cluster still has the facts of an earlier <see cref="TakeAsync"/>.</summary>
+    internal async Task CheckAsync(Verdict verdict, IReadOnlyList<string> expected, string step, string exceptTopic)
+    {
+        var difference = Difference(expected, await TakeAsync(exceptTopic));
+        var detail = difference.Count == 0 ? $"{expected.Count} facts" : string.Join("; ", difference);
+        verdict.Check($"the data is unchanged {step}", difference.Count == 0, detail);
+    }
+
     /// <summary>Returns the lines that only one side has, marked as in a diff.</summary>
     internal static List<string> Difference(IReadOnlyList<string> expected, IReadOnlyList<string> actual) =>
         [

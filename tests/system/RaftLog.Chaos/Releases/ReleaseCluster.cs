@@ -19,11 +19,9 @@ internal sealed class ReleaseCluster : IDisposable
         };
         _registryPorts = FreePorts.Take(brokers);
 
-        // The working directory's broker.yaml has keys that an earlier release does not know.
-        var config = Path.Combine(Processes.Work, "empty.yaml");
-        File.WriteAllText(config, "");
+        File.WriteAllText(EmptyConfig, "");
         for (var index = 0; index < brokers; index++)
-            Processes.SetCommand(index, [broker, "--config", config]);
+            Processes.SetCommand(index, CommandOf(broker));
 
         Processes.OwnSettings = index =>
         {
@@ -53,6 +51,12 @@ internal sealed class ReleaseCluster : IDisposable
     }
 
     internal ChaosCluster Processes { get; }
+
+    /// <summary>The working directory's broker.yaml has keys that an earlier release does not know.</summary>
+    private string EmptyConfig => Path.Combine(Processes.Work, "empty.yaml");
+
+    internal string[] CommandOf(string broker, params string[] arguments) =>
+        [broker, "--config", EmptyConfig, .. arguments];
 
     /// <summary>Starts the brokers, and writes the sample data. A mirror's source runs only during this call.</summary>
     internal async Task StartWithSampleDataAsync()

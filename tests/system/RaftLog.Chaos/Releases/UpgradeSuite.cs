@@ -62,11 +62,6 @@ internal sealed class UpgradeSuite(string broker, string previous, int previousL
         if (verdict.HasFailed)
             processes.KeepWork();
 
-        async Task CheckDataAsync(string step)
-        {
-            var difference = Inventory.Difference(expected, await inventory.TakeAsync(exceptTopic: LoadTopic));
-            var detail = difference.Count == 0 ? $"{expected.Count} facts" : string.Join("; ", difference);
-            verdict.Check($"the data is unchanged {step}", difference.Count == 0, detail);
-        }
+        Task CheckDataAsync(string step) => inventory.CheckAsync(verdict, expected, step, exceptTopic: LoadTopic);
     }
 }
