@@ -50,7 +50,6 @@ public static class BrokerOptionsChecks
         }
 
         SchemaRegistryKeys.AddWarnings(options, warnings);
-        SecurityKeys.AddWarnings(options.Security, warnings);
         AuthenticationChecks.AddWarnings(options, warnings);
         AuthorizationChecks.AddWarnings(options, warnings);
 
@@ -120,6 +119,7 @@ public static class BrokerOptionsChecks
         ListenerTlsChecks.Add(options, errors);
         AuthenticationChecks.AddErrors(options, errors);
         AuthorizationChecks.AddErrors(options, errors);
+        SecurityKeys.AddErrors(options.Security, errors);
         SchemaRegistryKeys.AddErrors(options, errors);
         if (HasValidPeerConfig(options, errors))
             PeerChecks.AddErrors(options, errors);

@@ -92,13 +92,12 @@ internal static class SecurityKeys
             )
         );
 
-    /// <summary>These are not errors, because earlier releases start with such a name.</summary>
-    internal static void AddWarnings(SecurityOptions security, List<string> warnings)
+    internal static void AddErrors(SecurityOptions security, ConfigErrors errors)
     {
         if (security.Audit.Topic is not { } topic)
             return;
         if ((TopicNames.IsInternal(topic) ? $"{topic} is an internal topic" : TopicNames.Check(topic)) is { } problem)
-            warnings.Add($"security.audit.topic cannot receive events; choose another name: {problem}");
+            errors.Add("security.audit.topic", $"cannot receive events; choose another name: {problem}");
     }
 
     internal static SectionKey<ListenerOptions, ListenerSaslOptions> Sasl() =>

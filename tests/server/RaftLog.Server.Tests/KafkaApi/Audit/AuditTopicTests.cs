@@ -81,10 +81,9 @@ public sealed class AuditTopicTests
     [Theory]
     [InlineData("audit log")]
     [InlineData("__consumer_offsets")]
-    public void An_invalid_or_internal_audit_topic_gets_a_warning(string name) =>
-        Assert.Contains(
-            BrokerOptionsChecks.WarningsOf(new() { Security = { Audit = { Topic = name } } }),
-            static warning => warning.StartsWith("security.audit.topic", StringComparison.Ordinal)
+    public void An_invalid_or_internal_audit_topic_is_rejected(string name) =>
+        Assert.Contains(BrokerOptionsChecks.Of(new() { Security = { Audit = { Topic = name } } }), static error =>
+            error.Path == "security.audit.topic"
         );
 
     [Fact]
