@@ -88,10 +88,7 @@ internal sealed class FollowerRules(ReplicaState state)
             _ackDue |= HasUnreportedProgress;
     }
 
-    /// <summary>
-    /// Requests a new entry from the leader. The request is encoded as a declined leadership transfer, which a leader
-    /// on an older release ignores if no transfer is in progress.
-    /// </summary>
+    /// <summary>Requests a new entry from the leader, encoded as a declined leadership transfer.</summary>
     public void RequestEntry()
     {
         if (state.Role != RaftRole.Follower || state.Leader.Node.IsNone)

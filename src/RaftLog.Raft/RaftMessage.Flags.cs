@@ -4,8 +4,7 @@ namespace RaftLog.Raft;
 public readonly partial record struct RaftMessage
 {
     /// <summary>
-    /// Vote and pre-vote responses: the result. A refilling voter's grant has the <see cref="Rejected"/> bit, so that a
-    /// candidate of release 0.1.0 does not count it as a suspect's vote.
+    /// Vote and pre-vote responses: the result. A refilling voter's grant has the <see cref="Rejected"/> bit.
     /// </summary>
     public VoteResult Vote
     {

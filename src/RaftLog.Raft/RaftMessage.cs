@@ -58,7 +58,7 @@ public readonly partial record struct RaftMessage
 
     /// <summary>
     /// In vote messages, the term of the sender's last entry. In a witness's other responses, the term of the witness's
-    /// entry at <see cref="MatchIndex"/> (version 0.1.0 sends 0).
+    /// entry at <see cref="MatchIndex"/>.
     /// </summary>
     public Term LastTerm { get; init; }
 

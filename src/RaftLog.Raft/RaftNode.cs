@@ -326,7 +326,7 @@ public sealed class RaftNode
 
     /// <summary>
     /// Asks the leader to append a no-op, for a caught-up follower that is waiting for a commit. Does nothing in other
-    /// roles. Leaders on older releases ignore the request, so the follower then waits for the next proposal.
+    /// roles.
     /// </summary>
     public void RequestEntry()
     {

@@ -154,10 +154,7 @@ internal sealed class NoLeaderCause
         && (witness.LastTerm.Value, witness.LastIndex.Value).CompareTo((newest.LastTerm.Value, newest.LastIndex.Value))
             > 0;
 
-    /// <summary>
-    /// Returns a voter's reported or assumed log. Release 0.1.0 does not distinguish suspect from refilling replicas,
-    /// so the worse case is assumed.
-    /// </summary>
+    /// <summary>Returns a voter's reported log, or else the log that its replica's condition suggests.</summary>
     private ReplicaLog LogOf(ReplicaIdentity voter) =>
         _reported.Find(log => log.Replica == voter)
         ?? (

@@ -33,7 +33,7 @@ internal sealed record BrokerReport(
 /// <param name="MetadataLastIndex">The last index of the broker's metadata log.</param>
 /// <param name="Balancer">The state of the balancer; null except on the controller.</param>
 /// <param name="HasJustStarted">True if the broker is not stable yet.</param>
-/// <param name="TopicDefaults">The effective defaults, by topic config; null from release 0.3.0.</param>
+/// <param name="TopicDefaults">The effective defaults, by topic config.</param>
 internal sealed record BrokerStatusReport(
     string Version,
     Traffic Traffic,

@@ -95,11 +95,8 @@ internal static class GroupResource
                 )
             );
 
-        // During a coordinator change, two brokers may report the same group. Earlier releases ignore the type.
-        var groups = brokerPages
-            .SelectMany(static brokerPage => brokerPage.Items)
-            .Where(group => (query.Type ?? group.Type) == group.Type)
-            .DistinctBy(static group => group.Id);
+        // During a coordinator change, two brokers may report the same group.
+        var groups = brokerPages.SelectMany(static brokerPage => brokerPage.Items).DistinctBy(static group => group.Id);
         var page = query.Paging.PageOf(
             groups,
             query.SortPositionOf,

@@ -29,7 +29,7 @@ internal sealed record ReplicaObservation(PartitionId Partition, ReplicaStats Fi
     /// <summary>Null unless this replica is the leader and a majority of the voters is alive.</summary>
     public LeaderObservation? Led { get; init; }
 
-    /// <summary>The clients that fetched from this follower; null on a leader and from earlier releases.</summary>
+    /// <summary>The clients that fetched from this follower; null on a leader.</summary>
     public IReadOnlyList<ReaderTally>? FollowerReaders { get; init; }
 
     internal ReplicaCondition? Trouble => Figures.Trouble;

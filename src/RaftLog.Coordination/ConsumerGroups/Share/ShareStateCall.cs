@@ -8,7 +8,6 @@ public sealed partial class ShareStateCall
 {
     /// <summary>
     /// A <see cref="Row.ExpectedEpoch"/> that describes a group without state as if it were at the log start offset.
-    /// Earlier releases treat it as -1.
     /// </summary>
     public const long DescribeFromStart = -2;
 
