@@ -2,7 +2,7 @@
 # Runs the pods of the Helm chart and the plain manifest as processes in network namespaces.
 #   tests/system/programs/kubernetes.sh BROKER CLI
 # VARIANTS selects the clusters that run; the default is "manifest default tls secure".
-# PREVIOUS_BROKER is the executable of a release with a lower format level, for the upgrade and the downgrade.
+# PREVIOUS_BROKER is the executable of the previous release, for the upgrade and the downgrade.
 # Needs root, iproute2, kcat, curl and openssl.
 set -u
 # The bridge and the replaced /etc/hosts exist only in these namespaces, which have no route to the machine's network.
@@ -189,7 +189,15 @@ roll_to() {
   variant=$1
   for id in 2 1 0; do stop_pod $id && start_pod $id && probes_pass || return; done
 }
-reports_hold() { inside 0 raftlog cluster health -o json | tee /dev/stderr | grep formatLevelHeld; }
+# Health reports a hold exactly if this release has a higher format level than the cluster.
+reports_hold() {
+  inside 0 raftlog cluster features list -o json >"$work/features" || return
+  if jq -e '.items[] | select(.name == "raftlog.format.level") | .level == .levelMax' "$work/features"; then
+    has_no_hold
+  else
+    inside 0 raftlog cluster health -o json | tee /dev/stderr | grep formatLevelHeld
+  fi
+}
 has_no_hold() { inside 0 raftlog cluster health -o json >"$work/health" && ! grep formatLevelHeld "$work/health"; }
 
 check_downgrade() {
