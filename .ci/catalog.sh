@@ -85,7 +85,6 @@ part_clients() {
   tools="postgres mariadb" run "the outbox and the inbox with PostgreSQL and MariaDB" bash $programs/outbox.sh "$broker" "$cli" 10000
   job=release tools="postgres mariadb" run "the outbox and the inbox, 50,000 transfers" bash $programs/outbox.sh "$broker" "$cli" 50000
   job=release run "Wolverine outbox" bash $programs/wolverine.sh "$broker"
-  job=release run "packages for .NET 8" "${building[@]}" bash $programs/net8.sh
 }
 
 part_interop() {
@@ -114,7 +113,7 @@ part_packages() {
   # These build with other settings, which replaces assemblies that a second suite would be using.
   local job=release alone=true
   run "archive, Debian package, image and tool" bash $programs/packages.sh "$broker" "$cli"
-  tools=dotnet8 run "NuGet packages in new projects" bash $programs/install.sh "$broker"
+  run "NuGet packages in new projects" bash $programs/install.sh "$broker"
   run "programs and configuration of the previous release" bash $programs/releases.sh "$broker" "$previous_commit"
   run "Windows, under Wine" bash $programs/windows.sh
 }

@@ -124,7 +124,7 @@ run_if_alone() {
 # with_tools FUNCTION NAME COMMAND...: a suite sees only its own tools, so its result does not depend on the suites before it.
 with_tools() {
   local tool
-  local -x PATH=$PATH RAFTLOG_PYTHON=${RAFTLOG_PYTHON:-} RAFTLOG_DOTNET8=${RAFTLOG_DOTNET8:-}
+  local -x PATH=$PATH RAFTLOG_PYTHON=${RAFTLOG_PYTHON:-}
   for tool in $tools; do install_tool "$tool" || skip "$2, with $tool" "the tool could not be installed"; done
   "$@"
 }

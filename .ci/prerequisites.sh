@@ -41,7 +41,6 @@ install_tool() {
   case $1 in
     # Debian's kafka-python is too old for read_committed.
     kafka-python) conda_install python kafka-python=2.3.0 && export RAFTLOG_PYTHON=$cache/python/bin/python ;;
-    dotnet8) conda_install dotnet8 dotnet-runtime=8 && export RAFTLOG_DOTNET8=$cache/dotnet8/lib/dotnet/dotnet ;;
     actionlint) conda_install actionlint actionlint && PATH=$cache/actionlint/bin:$PATH ;;
     helm) conda_install helm kubernetes-helm && PATH=$cache/helm/bin:$PATH ;;
     helm3) conda_install helm3 'kubernetes-helm<4' && PATH=$cache/helm3/bin:$PATH ;;

@@ -18,7 +18,6 @@ internal static class JsonContracts
 {
     private const string NewtonsoftIgnore = "Newtonsoft.Json.JsonIgnoreAttribute";
     private const string NewtonsoftProperty = "Newtonsoft.Json.JsonPropertyAttribute";
-    private const string Union = "System.Runtime.CompilerServices.UnionAttribute";
     private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
     private static readonly Type[] IdsAndTimes = [typeof(Guid), typeof(DateTime), typeof(DateTimeOffset)];
@@ -101,7 +100,7 @@ internal static class JsonContracts
             .. contract
                 .Properties.Where(static p => p is { Get: not null, CustomConverter: null })
                 .Select(static p => p.PropertyType),
-            .. UnionCasesOf(contract.Type),
+            .. contract.UnionCases.Select(static each => each.CaseType),
             .. contract.PolymorphismOptions?.DerivedTypes.Select(static each => each.DerivedType) ?? [],
             .. contract.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary
                 ? contract.Type.GenericTypeArguments
@@ -109,24 +108,13 @@ internal static class JsonContracts
             .. new[] { contract.Type.GetElementType(), Nullable.GetUnderlyingType(contract.Type) }.OfType<Type>(),
         ];
 
-    /// <summary>Returns no types unless the type is a C# union. .NET 10 has no API for unions.</summary>
-    private static IEnumerable<Type> UnionCasesOf(Type type) =>
-        AttributeOf(type, Union) is null
-            ? []
-            : type.GetConstructors()
-                .SelectMany(static each => each.GetParameters())
-                .Select(static each => each.ParameterType);
-
     /// <summary>Without a classifier, only the kind of JSON value selects a case.</summary>
     private static bool IsAmbiguousUnion(JsonTypeInfo contract) =>
-        contract.Kind != JsonTypeInfoKind.None
-        && UnionCasesOf(contract.Type)
-            .Count(each =>
-                contract.Options.TryGetTypeInfo(each, out var part)
-                && part.Kind is JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary
-            ) > 1
-        && typeof(JsonTypeInfo).GetProperty("TypeClassifier") is { } classifier
-        && classifier.GetValue(contract) is null;
+        contract is { Kind: JsonTypeInfoKind.Union, TypeClassifier: null }
+        && contract.UnionCases.Count(each =>
+            contract.Options.TryGetTypeInfo(each.CaseType, out var part)
+            && part.Kind is JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary
+        ) > 1;
 
     private static bool IsDropped(FieldInfo field, JsonTypeInfo contract) =>
         !field.IsStatic

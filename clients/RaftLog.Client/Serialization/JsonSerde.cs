@@ -97,11 +97,7 @@ internal sealed class JsonSerde<T>(JsonTypeInfo<T> type, JsonWriterOptions write
                 or MemberAccessException
                 or OutOfMemoryException;
 
-    /// <summary>
-    /// System.Text.Json throws the same exception for a missing discriminator and for an unsupported type. On .NET 8,
-    /// the message only names the abstract type.
-    /// </summary>
-    private bool LacksDiscriminator(NotSupportedException e) =>
-        e.Message.Contains("discriminator", StringComparison.OrdinalIgnoreCase)
-        || (type.PolymorphismOptions is not null && e.Message.Contains($"'{typeof(T)}'", StringComparison.Ordinal));
+    /// <summary>Tells a missing discriminator from an unsupported type, which throws the same exception.</summary>
+    private static bool LacksDiscriminator(NotSupportedException e) =>
+        e.Message.Contains("discriminator", StringComparison.OrdinalIgnoreCase);
 }

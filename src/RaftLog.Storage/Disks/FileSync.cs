@@ -5,8 +5,8 @@ namespace RaftLog.Storage.Disks;
 
 /// <summary>Makes an open file or directory durable, and throws if the system call fails.</summary>
 /// <remarks>
-/// On Unix, <see cref="RandomAccess.FlushToDisk"/> and <see cref="FileStream.Flush(bool)"/> of .NET 10 return normally
-/// after a failed fsync. The libraries still run on .NET 10, so the broker syncs only through this class.
+/// On Unix, <see cref="RandomAccess.FlushToDisk"/> and <see cref="FileStream.Flush(bool)"/> can return normally after a
+/// failed fsync, and .NET has no fdatasync. So the broker syncs only through this class.
 /// </remarks>
 internal static class FileSync
 {

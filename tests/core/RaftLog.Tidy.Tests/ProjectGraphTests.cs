@@ -186,7 +186,7 @@ public partial class ProjectGraphTests
     /// A linked source file is a dependency that the graph does not show. Use a project reference instead.
     /// </summary>
     [Fact]
-    public void Only_the_polyfills_and_the_bug_bank_link_source_files()
+    public void Only_the_bug_bank_links_source_files()
     {
         var linking = Repository
             .Files(".csproj", ".props", ".targets")
@@ -194,7 +194,7 @@ public partial class ProjectGraphTests
                 XDocument.Parse(Repository.Read(path)).Descendants("Compile").Attributes("Include").Any()
             );
 
-        Assert.Equal(["src/Net8/Net8.props", "tests/simulation/RaftLog.BugBank/BugBank.props"], linking);
+        Assert.Equal(["tests/simulation/RaftLog.BugBank/BugBank.props"], linking);
     }
 
     [Fact]

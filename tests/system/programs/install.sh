@@ -3,8 +3,6 @@
 # runs the first example in each package's README. Then repeats the examples with project references to a git clone.
 # The examples run as written, without arguments, so each gets a network namespace with a broker on the default ports.
 #   tests/system/programs/install.sh BROKER
-# The programs are also built for .NET 10. Those of the client packages also run on .NET 8, if `dotnet` has that runtime
-# or RAFTLOG_DOTNET8 names a `dotnet` executable that has it.
 set -u
 broker=$(realpath "${1:?usage: install.sh BROKER}")
 . "$(dirname "$0")/../lib.sh"
@@ -14,19 +12,16 @@ packages="RaftLog.Aspire.Hosting RaftLog.Broker.Hosting RaftLog.Client RaftLog.C
 packages+=" $(echo RaftLog.Client.SchemaRegistry{,.Avro,.Json,.Protobuf})"
 # A unique version prevents NuGet from using a previously cached package.
 version=0.0.0-commit.$(date +%s)
-dotnet8=${RAFTLOG_DOTNET8:-dotnet}
 
 # An Aspire app host fetches its orchestrator with dnx.
 PATH=$PATH:$(dirname "$(readlink -f "$(command -v dotnet)")")
 
 reference() { echo "<PackageReference Include=\"$1\" Version=\"$2\" />"; }
 
-# program PACKAGE FROM REFERENCE [README]: builds and runs the README's example in a new project with one reference.
+# program PACKAGE FROM REFERENCE: builds and runs the README's example in a new project with one reference.
 # The programs of one FROM share the broker's data: the handler's example reads the records of the client's example.
 program() {
-  local package=$1 folder=$work/$2/$1 readme=${4:-$clone/clients/$1/README.md} host="" harmless="" framework=net11.0 platform='11.0.*' runner=dotnet
-  [ "$2" = a-folder-on-net10 ] && framework=net10.0 platform='10.0.*'
-  [ "$2" = a-folder-on-net8 ] && framework=net8.0 platform='10.0.*' runner=$dotnet8
+  local package=$1 folder=$work/$2/$1 readme=$clone/clients/$1/README.md host="" harmless="" platform='11.0.*'
   mkdir -p "$folder"
   block csharp "$readme" >"$folder/Program.cs"
   case $package in
@@ -43,8 +38,7 @@ program() {
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>$framework</TargetFramework>
-    <RollForward>Major</RollForward>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
     <Nullable>enable</Nullable>
     <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
@@ -61,14 +55,9 @@ END
     app_host "the program of $package, from $2" "$folder"
     return
   fi
-  if [ $framework = net8.0 ] && ! "$runner" --list-runtimes | grep -q '^Microsoft.NETCore.App 8\.'; then
-    pass "the program of $package, from $2: builds"
-    skip "the program of $package, from $2" "no .NET 8 runtime. Install one, or set RAFTLOG_DOTNET8"
-    return
-  fi
   local surroundings=(--broker "$broker" "$work/$2/data")
   [ "$package" = RaftLog.Broker.Hosting ] && surroundings=()
-  shows "the program of $package, from $2" env -C "$folder" "$isolated" "${surroundings[@]}" "$runner" out/Program.dll < <(block text "$readme")
+  shows "the program of $package, from $2" env -C "$folder" "$isolated" "${surroundings[@]}" dotnet out/Program.dll < <(block text "$readme")
 }
 
 # app_host NAME FOLDER: runs Aspire's example, which starts the project ../Shop. Only the dashboard shows that project's
@@ -113,18 +102,6 @@ check "a worker is published without its broker's data directory" publishes_no_d
 
 has_no_assembly_twice() { ! basename -a "$work"/installed/raftlog.*/*/lib/net11.0/*.dll | sort | uniq -d | grep .; }
 check "each assembly is in one package" has_no_assembly_twice
-
-# For .NET 8 the Generic Host needs packages that the packing did not restore, so the usual registries stay.
-mkdir "$work/a-folder-on-net8"
-sed 's/<clear \/>//' "$work/a-folder/nuget.config" >"$work/a-folder-on-net8/nuget.config"
-for package in RaftLog.Client RaftLog.Client.Hosting RaftLog.Client.SchemaRegistry{,.Avro,.Json,.Protobuf}; do
-  program "$package" a-folder-on-net8 "$(reference "$package" "$version")"
-done
-program codecs a-folder-on-net8 "$(reference RaftLog.Client "$version")" "$repository/tests/system/programs/codecs.md"
-
-# An app host for .NET 10 would need Aspire 13's SDK.
-mkdir "$work/a-folder-on-net10" && cp "$work/a-folder-on-net8/nuget.config" "$work/a-folder-on-net10"
-for package in ${packages#RaftLog.Aspire.Hosting}; do program "$package" a-folder-on-net10 "$(reference "$package" "$version")"; done
 
 for package in $packages; do program "$package" a-clone "<ProjectReference Include=\"$clone/clients/$package/$package.csproj\" />"; done
 finish

@@ -98,9 +98,9 @@ package_tests=(--filter-namespace '*.EntityFrameworkCore*')
 check "the package's tests pass with PostgreSQL" env RAFTLOG_POSTGRES="$postgres" "$(built server RaftLog.Client.Tests)" "${package_tests[@]}"
 # MariaDB's provider has no release for EF Core 11.
 require "the tests build for EF Core 10" dotnet build "$repository/tests/server/RaftLog.Client.Tests" -c Release -v q -nologo \
-  -p:ProgramFramework=net10.0 -p:RollForward=Major --artifacts-path "$work/net10"
+  -p:EfCore=10 --artifacts-path "$work/efcore10"
 require "MariaDB starts" start_mariadb
-check "the package's tests pass with MariaDB" env RAFTLOG_MARIADB="$mariadb" net10/bin/RaftLog.Client.Tests/release/RaftLog.Client.Tests "${package_tests[@]}"
+check "the package's tests pass with MariaDB and EF Core 10" env RAFTLOG_MARIADB="$mariadb" efcore10/bin/RaftLog.Client.Tests/release/RaftLog.Client.Tests "${package_tests[@]}"
 stop mariadb
 
 plan_cluster --set topicDefaults.default.replication.factor=3

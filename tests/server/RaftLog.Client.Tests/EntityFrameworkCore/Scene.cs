@@ -193,14 +193,12 @@ internal sealed class Scene : IAsyncDisposable
     internal void UseDatabase(DbContextOptionsBuilder options)
     {
         if (MariaDb is not null)
-#if NET10_0
+#if MYSQL
             options.UseMySql($"{MariaDb};Database={_database}", ServerVersion.Parse("10.11.0-mariadb"), static o =>
                 o.ExecutionStrategy(static each => new RetryingStrategy(each))
             );
 #else
-            throw new NotSupportedException(
-                "MariaDB's provider needs EF Core 10: build with -p:ProgramFramework=net10.0."
-            );
+            throw new NotSupportedException("MariaDB's provider needs EF Core 10: build with -p:EfCore=10.");
 #endif
         else if (Postgres is null)
             options.UseSqlite(SqliteConnectionString, static o =>

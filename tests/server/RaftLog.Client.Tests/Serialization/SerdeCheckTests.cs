@@ -32,7 +32,6 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
         );
     }
 
-#if NET11_0_OR_GREATER
     [Fact]
     public void A_union_of_objects_is_named_unless_it_has_a_classifier()
     {
@@ -52,7 +51,6 @@ public class SerdeCheckTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker
     private union Classified(Address, Currency);
 
     private union CodeOrAddress(int, Address);
-#endif
 
     [Fact]
     public void An_implementation_with_get_only_properties_is_named()
