@@ -8,9 +8,7 @@ using Snappier;
 
 namespace RaftLog.Records;
 
-/// <summary>
-/// Compresses and decompresses blocks of records with Kafka's four codecs. Thread-safe; keeps nothing between calls.
-/// </summary>
+/// <summary>Compresses and decompresses blocks of records with Kafka's four codecs. Thread-safe.</summary>
 public static class RecordCompression
 {
     private const int DecompressChunkBytes = 16 * 1024;
@@ -52,7 +50,7 @@ public static class RecordCompression
                 CompressLz4(source, destination, level);
                 break;
             case CompressionCodec.Zstd:
-                CompressZstd(source, destination, level);
+                ZstdCompressor.Compress(source, destination, level);
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(codec), codec, "Unknown compression codec.");
@@ -128,17 +126,5 @@ public static class RecordCompression
                 : (LZ4Level)Math.Min(level.Value, (int)LZ4Level.L12_MAX),
         };
         LZ4Frame.Encode(source, destination, settings);
-    }
-
-    private static void CompressZstd(ReadOnlySpan<byte> source, IBufferWriter<byte> destination, int? level)
-    {
-        var clamped = Math.Clamp(
-            level ?? ZstdSharp.Compressor.DefaultCompressionLevel,
-            ZstdSharp.Compressor.MinCompressionLevel,
-            ZstdSharp.Compressor.MaxCompressionLevel
-        );
-        using var compressor = new ZstdSharp.Compressor(clamped);
-        var span = destination.GetSpan(ZstdSharp.Compressor.GetCompressBound(source.Length));
-        destination.Advance(compressor.Wrap(source, span));
     }
 }

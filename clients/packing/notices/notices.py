@@ -32,7 +32,6 @@ LINKED = {
 PORTED = {
     "K4os.Compression.LZ4": ("LZ4", "BSD-2-Clause", "Copyright (c) Yann Collet"),
     "K4os.Hash.xxHash": ("xxHash", "BSD-2-Clause", "Copyright (c) Yann Collet"),
-    "ZstdSharp.Port": ("Zstandard", "BSD-3-Clause", "Copyright (c) Meta Platforms, Inc. and affiliates"),
 }
 
 

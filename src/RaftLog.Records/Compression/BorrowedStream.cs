@@ -4,8 +4,7 @@ namespace RaftLog.Records.Compression;
 /// Exposes a span as a <see cref="Stream"/> for decoders that require one. The span is attached for one call at a time;
 /// only the position persists.
 /// </summary>
-/// <param name="tail">Extra bytes to return after the span; usually empty.</param>
-internal sealed unsafe class BorrowedStream(ReadOnlyMemory<byte> tail) : Stream
+internal sealed unsafe class BorrowedStream : Stream
 {
     private byte* _start;
     private int _length;
@@ -40,10 +39,7 @@ internal sealed unsafe class BorrowedStream(ReadOnlyMemory<byte> tail) : Stream
 
     public override int Read(Span<byte> buffer)
     {
-        var rest =
-            _position >= _length
-                ? tail.Span[Math.Min(_position - _length, tail.Length)..]
-                : new ReadOnlySpan<byte>(_start + _position, _length - _position);
+        var rest = new ReadOnlySpan<byte>(_start + _position, _length - _position);
         var count = Math.Min(buffer.Length, rest.Length);
         rest[..count].CopyTo(buffer);
         _position += count;

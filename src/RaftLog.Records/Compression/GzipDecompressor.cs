@@ -1,19 +1,24 @@
+using System.Buffers;
 using System.IO.Compression;
 
 namespace RaftLog.Records.Compression;
 
 /// <summary>Decompresses one or more concatenated gzip members.</summary>
-/// <remarks>
-/// <see cref="GZipStream"/> accepts a member with a truncated trailer (CRC and length), which other decoders reject. To
-/// detect this, an empty member is appended to the input. After a complete member it adds no output. After a truncated
-/// member, the appended bytes are read as the missing trailer, so the trailer check fails.
-/// </remarks>
-internal sealed class GzipDecompressor(int outputBytesMax) : StreamDecompressor(outputBytesMax, EmptyMember)
+internal sealed class GzipDecompressor(int outputBytesMax) : FrameDecompressor(outputBytesMax)
 {
-    /// <summary>
-    /// An empty gzip member: a header without options, an empty final deflate block, CRC 0 and length 0.
-    /// </summary>
-    private static readonly byte[] EmptyMember = [0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 0, 0xFF, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0];
+    private readonly GZipDecoder _decoder = new();
 
-    protected override Stream Open(Stream compressed) => new GZipStream(compressed, CompressionMode.Decompress);
+    public override void Dispose() => _decoder.Dispose();
+
+    protected override OperationStatus Decode(
+        ReadOnlySpan<byte> source,
+        Span<byte> destination,
+        out int consumed,
+        out int written
+    ) => _decoder.Decompress(source, destination, out consumed, out written);
+
+    protected override void Reset() => _decoder.Reset();
+
+    /// <summary>Ignores trailing bytes that cannot start a member. Stored batches may have them.</summary>
+    protected override bool IsNextFrame(ReadOnlySpan<byte> rest) => rest is [0x1F] or [0x1F, 0x8B, ..];
 }

@@ -1,12 +1,12 @@
 using System.Buffers;
-using ZstdSharp.Unsafe;
+using System.IO.Compression;
 
 namespace RaftLog.Records.Compression;
 
 /// <summary>
 /// Decompresses one or more concatenated zstd frames. The content size is optional; dictionaries are rejected.
 /// </summary>
-internal sealed class ZstdDecompressor : Decompressor
+internal sealed class ZstdDecompressor(int outputBytesMax) : FrameDecompressor(outputBytesMax)
 {
     /// <summary>
     /// Limits the window to 128 MiB; the format allows terabytes. The Java producer declares the window size of its
@@ -14,31 +14,35 @@ internal sealed class ZstdDecompressor : Decompressor
     /// <c>compression.zstd.level</c>. The decoder reserves the whole window but touches only the decoded part, which
     /// the output limit bounds.
     /// </summary>
-    internal const int WindowLogMax = 27;
+    private const int WindowLogMax = 27;
 
-    private readonly ZstdSharp.Decompressor _decoder = new();
-    private int _position;
-    private bool _insideFrame;
+    /// <summary>A decoder keeps the memory that it has touched, so it is not reused after a larger output.</summary>
+    private const int ReusedOutputBytesMax = 2 << 20;
 
-    public ZstdDecompressor(int outputBytesMax)
-        : base(outputBytesMax) => _decoder.SetParameter(ZSTD_dParameter.ZSTD_d_windowLogMax, WindowLogMax);
+    /// <summary>The one idle decoder of the process. Reuse saves the page faults of a new window.</summary>
+    private static ZstandardDecoder? Spare;
 
-    public override void Dispose() => _decoder.Dispose();
+    private readonly ZstandardDecoder _decoder = Interlocked.Exchange(ref Spare, null) ?? new(WindowLogMax);
+    private bool _isDisposed;
 
-    protected override int ReadSome(ReadOnlySpan<byte> source, Span<byte> destination)
+    public override void Dispose()
     {
-        while (true)
-        {
-            // At the end of the input the decoder may still hold output, so call it until it makes no progress.
-            if (_position == source.Length && !_insideFrame)
-                return 0;
-            var status = _decoder.UnwrapStream(source[_position..], destination, out var consumed, out var written);
-            _position += consumed;
-            _insideFrame = status != OperationStatus.Done;
-            if (written > 0)
-                return written;
-            if (consumed == 0)
-                return _insideFrame ? Invalid : 0;
-        }
+        if (_isDisposed)
+            return;
+        _isDisposed = true;
+        _decoder.Reset();
+        var unused = OutputBytes > ReusedOutputBytesMax ? _decoder : Interlocked.Exchange(ref Spare, _decoder);
+        unused?.Dispose();
     }
+
+    protected override OperationStatus Decode(
+        ReadOnlySpan<byte> source,
+        Span<byte> destination,
+        out int consumed,
+        out int written
+    ) => _decoder.Decompress(source, destination, out consumed, out written);
+
+    protected override void Reset() => _decoder.Reset();
+
+    protected override bool IsNextFrame(ReadOnlySpan<byte> rest) => !rest.IsEmpty;
 }

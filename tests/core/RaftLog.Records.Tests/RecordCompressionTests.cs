@@ -185,11 +185,64 @@ public class RecordCompressionTests
     }
 
     [Fact]
+    public void Every_truncation_of_a_gzip_member_or_a_zstd_frame_is_invalid()
+    {
+        foreach (var codec in new[] { CompressionCodec.Gzip, CompressionCodec.Zstd })
+        {
+            var bytes = Noise(300, 9, 3);
+            var block = Compressed(codec, bytes);
+            for (var length = 1; length < block.Length; length++)
+            {
+                Assert.Equal(RecordFault.CompressionInvalid, Decompressed(codec, block.AsSpan(0, length)).Fault);
+
+                // A reused decoder must not continue the truncated frame.
+                Assert.Equal(bytes, Decompressed(codec, block).Bytes);
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData("00000000")]
+    [InlineData("1f00")]
+    public void Bytes_after_a_gzip_member_are_ignored_unless_they_start_a_member(string hex)
+    {
+        var member = Compressed(CompressionCodec.Gzip, [1, 2, 3]);
+
+        var (fault, bytes) = Decompressed(CompressionCodec.Gzip, [.. member, .. Convert.FromHexString(hex)]);
+
+        Assert.Equal(RecordFault.None, fault);
+        Assert.Equal([1, 2, 3], bytes);
+        Assert.Equal(
+            RecordFault.CompressionInvalid,
+            Decompressed(CompressionCodec.Gzip, [.. member, 0x1F, 0x8B]).Fault
+        );
+    }
+
+    [Fact]
+    public void Skippable_zstd_frames_are_skipped()
+    {
+        byte[] skippable = [0x50, 0x2A, 0x4D, 0x18, 2, 0, 0, 0, 7, 7];
+        var frame = ZstdRaw(20);
+
+        var (fault, bytes) = Decompressed(
+            CompressionCodec.Zstd,
+            [.. skippable, .. frame, .. skippable, .. frame, .. skippable]
+        );
+
+        Assert.Equal(RecordFault.None, fault);
+        Assert.Equal([0x41, 0x41], bytes);
+    }
+
+    [Fact]
     public void Zstd_window_of_level_22_is_read_and_a_larger_one_refused()
     {
         Assert.Equal([0x41], Decompressed(CompressionCodec.Zstd, ZstdRaw(windowLog: 27)).Bytes);
         foreach (var windowLog in new[] { 28, 31, 41 })
             Assert.Equal(RecordFault.CompressionInvalid, Decompressed(CompressionCodec.Zstd, ZstdRaw(windowLog)).Fault);
+        Assert.Equal(
+            RecordFault.CompressionInvalid,
+            Decompressed(CompressionCodec.Zstd, [.. ZstdRaw(20), .. ZstdRaw(28)]).Fault
+        );
     }
 
     [Fact]
