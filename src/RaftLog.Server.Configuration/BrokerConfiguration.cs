@@ -1,7 +1,5 @@
 using System.Security;
 using RaftLog.Server.Configuration.DropIn;
-using YamlDotNet.Core;
-using YamlDotNet.Core.Events;
 
 namespace RaftLog.Server.Configuration;
 
@@ -65,9 +63,10 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         var fileName = configFile ?? DefaultFileName;
         try
         {
-            var yaml = TextDecoder.DecodeKeepingInvalidBytes(File.ReadAllBytes(fileName));
-            RejectInvalidBytes(yaml);
-            return Read(fileName, yaml);
+            using var file = File.OpenRead(fileName);
+            return TextFile.Decode(file) is { } yaml
+                ? Read(fileName, yaml)
+                : Unreadable(new ConfigError(fileName, "", "is not valid UTF-8 text; save the file as UTF-8"));
         }
         catch (Exception e)
             when (e is IOException or UnauthorizedAccessException or SecurityException or ArgumentException)
@@ -77,10 +76,6 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
                 : Directory.Exists(fileName) ? "is a directory, not a file"
                 : "cannot be read: " + e.Message;
             return Unreadable(new ConfigError(fileName, "", problem));
-        }
-        catch (UnreadableTextException e)
-        {
-            return Unreadable(new ConfigError($"{fileName}:{e.Line}:{e.Column}", "", e.Message));
         }
 
         BrokerConfiguration Read(string name, string yaml) =>
@@ -170,35 +165,5 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
             Origins = errors,
             HasKafkaVariables = kafka is not null,
         };
-    }
-
-    /// <summary>Rejects invalid bytes in YAML keys and values.</summary>
-    /// <exception cref="UnreadableTextException">
-    /// A key or value has an invalid byte. The exception gives the position and the fix.
-    /// </exception>
-    private static void RejectInvalidBytes(string yaml)
-    {
-        if (InvalidUtf8Bytes.IndexIn(yaml, 0) < 0)
-            return;
-        var parser = new Parser(new StringReader(yaml));
-        try
-        {
-            while (parser.MoveNext())
-            {
-                if (parser.Current is Scalar scalar && InvalidUtf8Bytes.IndexIn(scalar.Value, 0) >= 0)
-                    throw InvalidUtf8Bytes.ErrorAt(yaml, InvalidUtf8Bytes.IndexIn(yaml, (int)scalar.Start.Index));
-            }
-        }
-        catch (Exception e)
-            when (e
-                    is YamlException
-                        or InvalidOperationException
-                        or ArgumentException
-                        or IndexOutOfRangeException
-                        or OverflowException
-            )
-        {
-            // Invalid YAML is reported later, when the file is parsed.
-        }
     }
 }

@@ -18,18 +18,8 @@ internal static class UserFile
         var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
         if (length > bytesMax)
             throw FileError(description, $"{path} is larger than {DisplayFormat.Bytes(bytesMax)}.");
-        try
-        {
-            return TextDecoder.Decode(bytes.AsSpan(0, length));
-        }
-        catch (UnreadableTextException e)
-        {
-            // Omit the exception's message: it quotes a byte that may be part of a secret.
-            throw FileError(
-                description,
-                $"{path}:{e.Line}:{e.Column} is not valid UTF-8, or does not match the file's byte order mark. Save the file as UTF-8."
-            );
-        }
+        return TextFile.Decode(new MemoryStream(bytes, 0, length))
+            ?? throw FileError(description, $"{path} is not valid UTF-8 text. Save the file as UTF-8.");
     }
 
     /// <summary>Reads a password or token and trims surrounding whitespace.</summary>

@@ -31,51 +31,18 @@ public sealed class ConfigurationEncodingTests : IDisposable
     }
 
     [Theory]
-    [InlineData("cluster:\n  name: Zürich\n", 2, 10)]
-    [InlineData("# für Zürich\ncluster:\n  name: a # für Zürich\n  displayName: 'Zürich'\n", 4, 18)]
-    [InlineData("# für Zürich 😀\r\ncluster:\r\n  name: 😀 Zürich\r\n", 3, 13)]
-    [InlineData("clüster:\n  name: a\n", 1, 3)]
-    [InlineData("cluster: { name: \"a\", zürich: 1 }\n", 1, 24)]
-    [InlineData("cluster:\n  name: |\n    a\n    ü\n", 4, 5)]
-    public void Keys_and_values_that_are_not_UTF_8_are_reported_with_their_location_and_what_to_do(
-        string yaml,
-        int line,
-        int column
-    )
+    [InlineData("latin1", false, Yaml)]
+    [InlineData("latin1", false, "# für Zürich\n")]
+    [InlineData("latin1", true, Yaml)]
+    [InlineData("utf-16", false, Yaml)]
+    [InlineData("utf-16", false, "node:\n  id: 7\n")]
+    public void A_file_that_is_not_UTF_8_is_reported_with_what_to_do(string encoding, bool hasUtf8Mark, string yaml)
     {
-        var configuration = Read(Latin(yaml));
+        var mark = hasUtf8Mark ? Encoding.UTF8.GetPreamble() : [];
 
-        Assert.Equal(
-            [
-                $"{_file}:{line}:{column}: the byte 0xFC is not UTF-8 (in Windows-1252 it is 'ü'); save the file as UTF-8",
-            ],
-            configuration.Lines()
-        );
-    }
+        var configuration = Read([.. mark, .. Encoding.GetEncoding(encoding).GetBytes(yaml)]);
 
-    [Fact]
-    public void Comments_may_be_in_any_encoding()
-    {
-        var configuration = Read(Latin("# für Zürich\nnode: # für\n  id: 7 # für\n# ü\ncluster:\n  name: \"a\" # ü"));
-
-        Assert.Empty(configuration.Errors);
-        Assert.Equal((7, "a"), (configuration.Options.Node.Id, configuration.Options.Cluster.Name));
-    }
-
-    [Fact]
-    public void UTF_16_without_a_mark_or_cut_off_is_reported()
-    {
-        var unmarked = Read(Encoding.Unicode.GetBytes(Yaml));
-        Assert.Equal(
-            [$"{_file}:1:1: every second byte is zero, as in UTF-16 without a byte order mark; save the file as UTF-8"],
-            unmarked.Lines()
-        );
-
-        var cut = Read([.. Encoding.Unicode.GetPreamble(), .. Encoding.Unicode.GetBytes(Yaml), 7]);
-        Assert.Equal(
-            [$"{_file}:1:1: has a utf-16 byte order mark but is not valid utf-16; save the file as UTF-8"],
-            cut.Lines()
-        );
+        Assert.Equal([$"{_file}: is not valid UTF-8 text; save the file as UTF-8"], configuration.Lines());
     }
 
     [Fact]
@@ -93,17 +60,6 @@ public sealed class ConfigurationEncodingTests : IDisposable
 
         byte[] Read() => new ClusterSecret(_file, TimeSpan.Zero, TimeProvider.System, NullLogger.Instance).Valid[0];
     }
-
-    /// <summary>
-    /// Encodes the umlaut as Latin-1, and characters outside Latin-1 as UTF-8, as in a file saved by different editors.
-    /// </summary>
-    private static byte[] Latin(string text) =>
-        [
-            .. text.Split('ü')
-                .SelectMany(
-                    static (part, i) => i == 0 ? Encoding.UTF8.GetBytes(part) : [0xfc, .. Encoding.UTF8.GetBytes(part)]
-                ),
-        ];
 
     private BrokerConfiguration Read(byte[] content)
     {
