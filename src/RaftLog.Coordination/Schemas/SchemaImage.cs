@@ -67,7 +67,6 @@ public sealed record SchemaImage
                     adds: false
                 )
                 .Change(subject, settings, adds: true),
-            _ => throw new ArgumentOutOfRangeException(nameof(record)),
         };
 
     /// <summary>Returns the settings of the subject itself, or the global settings for the empty subject.</summary>

@@ -4,7 +4,6 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Schemas;
@@ -38,7 +37,6 @@ public static class SchemaRecordCodec
                 Json.StoredVersion
             ),
             SubjectSettingsRecord it => Write($"settings/{it.Subject}", it.Settings, Json.SubjectSettings),
-            _ => throw new InvariantBrokenException($"Unknown schema record {record}."),
         };
 
     /// <summary>Returns null for a kind of key that this release does not know.</summary>

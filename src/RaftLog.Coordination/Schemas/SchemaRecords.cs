@@ -1,7 +1,7 @@
 namespace RaftLog.Coordination.Schemas;
 
 /// <summary>A record of <c>__raftlog_schemas</c>. It supersedes the earlier records with the same key.</summary>
-public abstract record SchemaRecord;
+public closed record SchemaRecord;
 
 /// <summary>The highest id ever assigned. It has its own key, so that it outlives deletion and compaction.</summary>
 /// <param name="RestoredFrom">The last <see cref="SchemaDecisions.HistoryOf"/> whose lost ids were skipped.</param>

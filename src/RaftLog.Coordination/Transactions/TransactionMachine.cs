@@ -252,7 +252,6 @@ public sealed class TransactionMachine
                 end,
                 _entries[end.TransactionalId].HasBegunNext
             ),
-            _ => throw new InvariantBrokenException($"No rule for {request}."),
         };
 
     private void Abort(string id, StoredTransaction ongoing, TransactionEndCause cause, in DecisionTime now)

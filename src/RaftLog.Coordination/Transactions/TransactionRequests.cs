@@ -8,7 +8,7 @@ namespace RaftLog.Coordination.Transactions;
 /// </summary>
 /// <param name="TransactionalId">The transactional id.</param>
 /// <param name="Producer">The producer id and epoch in the request.</param>
-public abstract record TransactionRequest(string TransactionalId, ProducerIdentity Producer)
+public closed record TransactionRequest(string TransactionalId, ProducerIdentity Producer)
 {
     /// <summary>
     /// An unused producer id, in case the decision needs one. If one is needed and missing, the producer gets a

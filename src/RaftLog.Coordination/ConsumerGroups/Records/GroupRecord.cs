@@ -5,7 +5,7 @@ namespace RaftLog.Coordination.ConsumerGroups.Records;
 /// serializes it.
 /// </summary>
 /// <param name="GroupId">The group id, which also determines the record's partition.</param>
-public abstract record GroupRecord(string GroupId)
+public closed record GroupRecord(string GroupId)
 {
     /// <summary>True for a tombstone.</summary>
     public abstract bool IsTombstone { get; }

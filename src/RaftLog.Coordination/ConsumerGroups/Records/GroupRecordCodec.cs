@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using static RaftLog.Coordination.StoredMessages;
@@ -75,7 +74,6 @@ public static class GroupRecordCodec
                 Wire(pattern.Resolved, ConsumerGroupRecordCodec.WireOf)
             ),
             ShareRecord { Key: var (type, key) } share => Pair(type, key, share.Value),
-            _ => throw new InvariantBrokenException($"Cannot serialize a record of type {record?.GetType().Name}."),
         };
 
     /// <summary>The combined size of the key and value, in bytes.</summary>

@@ -7,7 +7,7 @@ namespace RaftLog.Coordination.ConsumerGroups.Records;
 /// <summary>
 /// A share group's record in <c>__consumer_offsets</c>, in Kafka's format. Its value is never modified.
 /// </summary>
-internal abstract record ShareRecord(string GroupId, IWireMessage? Value) : GroupRecord(GroupId)
+internal closed record ShareRecord(string GroupId, IWireMessage? Value) : GroupRecord(GroupId)
 {
     public override bool IsTombstone => Value is null;
 
