@@ -86,7 +86,7 @@ prepare() {
     python3-avro protobuf-compiler libprotobuf-dev libtest-json-schema-acceptance-perl &
   installation=$!
   build -p:Strict=false
-  wait "$installation"
+  await_packages "$installation"
   for_each_suite run_if_early
   commands=$(for_each_suite print_command)
   [[ $commands != *"$broker"* ]] || publish broker "$broker"
@@ -125,6 +125,6 @@ run_if_alone() {
 with_tools() {
   local tool
   local -x PATH=$PATH RAFTLOG_PYTHON=${RAFTLOG_PYTHON:-}
-  for tool in $tools; do install_tool "$tool" || skip "$2, with $tool" "the tool could not be installed"; done
+  for tool in $tools; do install_tool "$tool" || missing_tool "$2, with $tool" "the tool could not be installed"; done
   "$@"
 }

@@ -1,5 +1,4 @@
 # Installs and builds what the suites need.
-# A failed installation is not fatal, because a suite reports a missing program as skipped.
 # shellcheck shell=bash
 . .ci/suites.sh
 
@@ -14,19 +13,25 @@ optional_folder RAFTLOG_KAFKA_SCHEMAS kafka-protocol/messages
 
 # install_packages DEBIAN_PACKAGE...: also installs the Kafka clients that every job uses.
 install_packages() {
-  local runtimes=()
+  local runtimes=() code=0
   command -v javac >/dev/null || runtimes+=(default-jdk-headless)
   command -v npm >/dev/null || runtimes+=(npm)
-  apt_install kcat curl python3-kafka python3-snappy python3-lz4 python3-zstandard "${runtimes[@]}" "$@"
-  npm_install --prefix tests/system/interop/kafkajs || echo "npm install failed"
+  apt_install kcat curl python3-kafka python3-snappy python3-lz4 python3-zstandard "${runtimes[@]}" "$@" || code=1
+  npm_install --prefix tests/system/interop/kafkajs || { echo "npm could not install kafkajs" && code=1; }
+  return $code
 }
+
+# await_packages PID: waits for an install_packages in the background.
+await_packages() { wait "$1" || missing_tool "the packages" "the installation failed; see the errors above"; }
 
 apt_install() {
   local package missing=()
   for package; do dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing+=("$package"); done
-  if [ ${#missing[@]} -gt 0 ] && command -v apt-get >/dev/null; then
-    { timeout 5m apt-get update -qq && DEBIAN_FRONTEND=noninteractive timeout 15m apt-get install -y -qq "${missing[@]}"; } >"$work/apt" 2>&1 || tail -5 "$work/apt"
-  fi
+  [ ${#missing[@]} -gt 0 ] || return 0
+  { timeout 5m apt-get update -qq && DEBIAN_FRONTEND=noninteractive timeout 15m apt-get install -y -qq "${missing[@]}"; } >"$work/apt" 2>&1 && return
+  tail -5 "$work/apt"
+  echo "apt-get could not install ${missing[*]}"
+  return 1
 }
 
 npm_install() { timeout 5m npm install --ignore-scripts --no-audit --no-fund --silent "$@"; }
@@ -93,7 +98,7 @@ publish() {
   code=$?
   grep -qE 'error NU110[12]|Platform linker .* not found' "$work/output" || abort_build "$code"
   "${command[@]}" -p:PublishAot=false || abort_build $?
-  skip "native build of $1" "needs gcc and the AOT compiler's packages"
+  missing_tool "native build of $1" "needs gcc and the AOT compiler's packages"
 }
 
 # release_broker COMMIT: prints the path at which build_release puts that release's broker.

@@ -34,11 +34,14 @@ abort() {
   finish
 }
 
-# skip NAME REASON: a prerequisite is missing.
+# skip NAME REASON
 skip() {
   skipped=$((skipped + 1))
   echo "skip $1: $2" | tee -a "$work/skips"
 }
+
+# missing_tool NAME REASON: a skip for lack of a tool, which is a failure if CI is set.
+missing_tool() { if [ -n "${CI:-}" ]; then fail "$@"; else skip "$@"; fi; }
 
 # The function that is called with the NAME and OUTPUT_FILE of each suite that passes.
 on_pass=:

@@ -23,6 +23,8 @@ pass() { add_counts 1 0 0 && echo "ok   $1"; }
 fail() { add_counts 0 1 0 && echo "FAIL $1" && tail -30 "$2" | cut -c 1-400 | sed 's/^/     | /'; }
 # skip NAME REASON
 skip() { add_counts 0 0 1 && echo "skip $1: $2"; }
+# missing_tool NAME REASON: a skip for lack of a tool, which is a failure if CI is set.
+missing_tool() { if [ -n "${CI:-}" ]; then fail "$1: $2" /dev/null; else skip "$@"; fi; }
 
 # finish: prints the count, and fails if a check has failed.
 finish() {
@@ -59,16 +61,26 @@ skip_suite() {
   exit
 }
 
+# lacks TOOL: ends the suite for lack of a tool.
+lacks() {
+  missing_tool "${0#"$repository"/}" "$1 is missing"
+  finish
+  exit
+}
+
 has() { command -v "$1" >/dev/null; }
 
-# needs PROGRAM...: skips the suite if a program is missing.
+# needs PROGRAM...: ends the suite if a program is missing.
 needs() {
   local program
-  for program; do has "$program" || skip_suite "$program is missing"; done
+  for program; do has "$program" || lacks "$program"; done
 }
 
 isolated=$repository/tests/system/programs/isolated
-needs_isolation() { "$isolated" true 2>/dev/null || skip_suite "needs unshare, ip and user namespaces"; }
+needs_isolation() {
+  [ "$(uname)" != Linux ] || needs unshare ip
+  "$isolated" true 2>/dev/null || skip_suite "needs Linux with user namespaces"
+}
 
 ## Assertions
 

@@ -30,7 +30,7 @@ public sealed class Orchestrator : IAsyncLifetime
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     internal void SkipWithout() =>
-        Assert.SkipWhen(_trouble is not null, $"Aspire does not run app hosts here: {_trouble}");
+        MissingTools.Require(_trouble is null, $"Aspire does not run app hosts here: {_trouble}");
 
     /// <summary>Ends a test that hangs.</summary>
     internal static CancellationTokenSource LimitTest()

@@ -18,7 +18,7 @@ internal sealed partial class FsyncOrderSuite(string broker, Verdict verdict)
     {
         if (Programs.Find("strace") is not { } strace)
         {
-            verdict.Skip("fsync precedes each acknowledgement", "strace is not installed");
+            verdict.MissingTool("fsync precedes each acknowledgement", "strace is not installed");
             return;
         }
 

@@ -34,6 +34,15 @@ internal sealed class Verdict(TextWriter? output = null)
         _output.WriteLine($"skip {claim}: {why}");
     }
 
+    /// <summary>Records a check that lacks a tool, as <see cref="MissingTools"/> decides.</summary>
+    internal void MissingTool(string claim, string why)
+    {
+        if (MissingTools.AreFailures)
+            Check(claim, holds: false, why);
+        else
+            Skip(claim, why);
+    }
+
     /// <summary>
     /// Records an exception that aborted the suite as a separate failure, identified by the preceding check.
     /// </summary>

@@ -1,3 +1,5 @@
+using RaftLog.TestKit;
+
 namespace RaftLog.Exchange;
 
 /// <summary>Counts checks, reports failures, and prints the summary line that CI aggregates.</summary>
@@ -24,8 +26,18 @@ internal sealed class Checks
         }
     }
 
-    internal void Skip(string claim, string why)
+    /// <param name="claim">The check.</param>
+    /// <param name="why">The missing prerequisite.</param>
+    /// <param name="needsKafka">True if that is Apache Kafka's optional folder, and false if it is a tool.</param>
+    internal void Skip(string claim, string why, bool needsKafka)
     {
+        if (!needsKafka && MissingTools.AreFailures)
+        {
+            _failed++;
+            Console.WriteLine($"FAIL {claim}: {why}");
+            return;
+        }
+
         _skipped++;
         Console.WriteLine($"skip {claim}: {why}");
     }

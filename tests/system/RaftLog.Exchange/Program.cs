@@ -56,7 +56,7 @@ foreach (var other in others)
 {
     if (other.Lacks is { } why)
     {
-        checks.Skip($"{other.Name} and RaftLog.Client", why);
+        checks.Skip($"{other.Name} and RaftLog.Client", why, needsKafka: other is JavaClient);
         continue;
     }
 

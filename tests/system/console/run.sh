@@ -13,7 +13,7 @@ sources=$repository/src/RaftLog.Console
 
 export RAFTLOG_CHROMIUM=${RAFTLOG_CHROMIUM:-$(command -v chromium || command -v chromium-browser || command -v google-chrome)}
 needs npm
-[ -n "$RAFTLOG_CHROMIUM" ] || skip_suite "Chromium is missing"
+[ -n "$RAFTLOG_CHROMIUM" ] || lacks Chromium
 
 install() { # FOLDER: unless it has what its lock file says
   [ "$1/node_modules/.package-lock.json" -nt "$1/package-lock.json" ] || (cd "$1" && npm ci --no-audit --no-fund)

@@ -12,9 +12,9 @@ clients=() claims=() outcomes=()
 
 find_clients() {
   confluent=$(compgen -G "$repository/tests/system/RaftLog.Exchange/bin/Release/*/RaftLog.Exchange" | tail -1)
-  if /usr/bin/python3 -c 'import kafka' 2>/dev/null; then clients+=(kafka-python); else skip kafka-python "the module is not installed"; fi
-  if has_kafkajs; then clients+=(kafkajs); else skip kafkajs "$no_kafkajs"; fi
-  if [ -n "$confluent" ]; then clients+=(Confluent.Kafka); else skip Confluent.Kafka "not built (dotnet build -c Release tests/system/RaftLog.Exchange)"; fi
+  if /usr/bin/python3 -c 'import kafka' 2>/dev/null; then clients+=(kafka-python); else missing_tool kafka-python "the module is not installed"; fi
+  if has_kafkajs; then clients+=(kafkajs); else missing_tool kafkajs "$no_kafkajs"; fi
+  if [ -n "$confluent" ]; then clients+=(Confluent.Kafka); else missing_tool Confluent.Kafka "not built (dotnet build -c Release tests/system/RaftLog.Exchange)"; fi
   if has_kafka && has javac; then clients+=(Java); else skip Java "no folder with Kafka's libs/ was given, or a JDK is missing"; fi
 }
 

@@ -14,6 +14,8 @@ KAFKAJS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "kafkajs")
 SECONDS_MAX = 60
 
 if not importlib.util.find_spec("kafka") or not shutil.which("kcat"):
+    if os.environ.get("CI"):
+        sys.exit("FAIL compaction: kafka-python or kcat is not installed")
     print("skip compaction: kafka-python or kcat is not installed\n0 passed, 0 failed, 1 skipped")
     sys.exit(0)
 
@@ -63,6 +65,8 @@ def fill_and_compact():
 fill_and_compact()
 has_kafkajs = shutil.which("node") and subprocess.run(["node", "-e", "require('kafkajs')"], cwd=KAFKAJS, capture_output=True).returncode == 0
 if not has_kafkajs:
+    if os.environ.get("CI"):
+        sys.exit("FAIL compaction: kafkajs is not installed")
     print("skip compaction: kafkajs is not installed")
 results = []
 for read in [kcat, kafka_python] + ([kafkajs] if has_kafkajs else []):

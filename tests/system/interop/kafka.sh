@@ -14,7 +14,7 @@ has_kafkajs() { [ -d "$interop/kafkajs/node_modules/kafkajs" ]; }
 
 # kafkajs_suite BOOTSTRAP RECORDS
 kafkajs_suite() {
-  if has_kafkajs; then include kafkajs env -C "$interop/kafkajs" node run.js "$@"; else skip kafkajs "$no_kafkajs"; fi
+  if has_kafkajs; then include kafkajs env -C "$interop/kafkajs" node run.js "$@"; else missing_tool kafkajs "$no_kafkajs"; fi
 }
 
 # exchange ARGUMENT...: runs tests/system/RaftLog.Exchange, as built with the solution.

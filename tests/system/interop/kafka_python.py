@@ -3,6 +3,7 @@
 
     /usr/bin/python3 tests/system/interop/kafka_python.py BOOTSTRAP [RECORDS]
 """
+import os
 import shutil
 import subprocess
 import sys
@@ -13,6 +14,13 @@ import traceback
 from login import login
 
 counts = {"passed": 0, "failed": 0, "skipped": 0}
+
+
+def missing_tool(reason):
+    """A skip for lack of a tool, which is a failure if CI is set."""
+    word, count = ("FAIL", "failed") if os.environ.get("CI") else ("skip", "skipped")
+    counts[count] += 1
+    print("%s kafka-python: %s" % (word, reason))
 
 
 def finish():
@@ -39,8 +47,7 @@ try:
     from kafka.coordinator.assignors.roundrobin import RoundRobinPartitionAssignor
     from kafka.errors import CommitFailedError, InconsistentGroupProtocolError, TopicAlreadyExistsError
 except ImportError:
-    counts["skipped"] += 1
-    print("skip kafka-python: the module is not installed")
+    missing_tool("the module is not installed")
     finish()
 
 bootstrap = sys.argv[1]
@@ -62,8 +69,7 @@ def codecs():
         if has():
             available.append(name)
         else:
-            counts["skipped"] += 1
-            print("skip kafka-python: codec %s: its Python module is not installed" % name)
+            missing_tool("codec %s: its Python module is not installed" % name)
     return available
 
 
@@ -215,8 +221,7 @@ def consumes_in_a_group():
 def shares_a_group_with_librdkafka():
     """kcat (librdkafka) and kafka-python in one group, both with the range assignor."""
     if shutil.which("kcat") is None:
-        counts["skipped"] += 1
-        print("skip kafka-python: shares a group with librdkafka: kcat is not installed")
+        missing_tool("shares a group with librdkafka: kcat is not installed")
         return
     topic, group, partitions = "python-shared-" + run, "python-shared-" + run, 4
     admin = KafkaAdminClient(**where)

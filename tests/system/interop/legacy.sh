@@ -34,7 +34,7 @@ include kafka-python /usr/bin/python3 "$interop/legacy.py" "$servers"
 if [ -d "$interop/kafka-node/node_modules/kafka-node" ]; then
   include kafka-node env -C "$interop/kafka-node" node run.js "$servers"
 else
-  skip kafka-node "not installed (npm install in tests/system/interop/kafka-node)"
+  missing_tool kafka-node "not installed (npm install in tests/system/interop/kafka-node)"
 fi
 
 check "a metric names the legacy clients" expect '^raftlog_kafka_legacy_requests_total.client_id="rdkafka",host="127.0.0.1"' curl -s "$admin_url/metrics"

@@ -83,7 +83,7 @@ if has kcat; then
   done
   check "kcat: gets nothing without a login" kcat_without_a_login_is_refused
 else
-  skip "logins of kcat, also as a user who was removed" "kcat is not installed"
+  missing_tool "logins of kcat, also as a user who was removed" "kcat is not installed"
 fi
 
 refusal_of() { # CLIENT

@@ -5,7 +5,7 @@ set -u
 broker=${1:?usage: msk.sh BROKER CLI} cli=${2:?name the CLI: raftlog}
 . "$(dirname "$0")/kafka.sh"
 needs kcat
-/usr/bin/python3 -c 'import botocore' 2>/dev/null || skip_suite "python3-botocore is missing"
+/usr/bin/python3 -c 'import botocore' 2>/dev/null || lacks python3-botocore
 export AWS_EC2_METADATA_DISABLED=true
 read -r mock behind < <(free_ports 2)
 

@@ -48,7 +48,7 @@ if has kcat; then
   check "kcat: an unsigned token is refused" an_unsigned_token_is_refused
   skip "kcat with a good and an expired token" "Debian's is built without OIDC, and has no other way to take a signed token"
 else
-  skip "tokens of kcat" "kcat is not installed"
+  missing_tool "tokens of kcat" "kcat is not installed"
 fi
 
 shows_no_token() { ! grep -E 'eyJ[A-Za-z0-9_-]{10}' "$work/broker.log"; }

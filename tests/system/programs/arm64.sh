@@ -57,7 +57,7 @@ kcat_agrees() {
 check "archive: the notices name .NET for arm64, and no other" test "$(grep -oP 'App\.Runtime\S*\.\Klinux-\w+' THIRD-PARTY-NOTICES.txt | sort -u)" = linux-arm64
 start .
 for codec in "${codecs[@]}"; do check "archive: produce and consume, compression $codec" round_trip "$codec"; done
-if has kcat; then check "archive: kcat reads the same, and checks the checksums" kcat_agrees; else skip "archive: kcat reads the same" "kcat is missing"; fi
+if has kcat; then check "archive: kcat reads the same, and checks the checksums" kcat_agrees; else missing_tool "archive: kcat reads the same" "kcat is missing"; fi
 crash broker
 start .
 check "archive: the records are there after kill -9" all_are_there

@@ -88,7 +88,7 @@ tab_in_pwsh() {
 in_pwsh() { tab_in_pwsh "$line"; }
 completes() { diff <("in_$1") <(echo numbers); }
 for shell in bash zsh fish pwsh; do
-  if has $shell; then check "$shell completes a topic" completes $shell; else skip "completion" "$shell is missing"; fi
+  if has $shell; then check "$shell completes a topic" completes $shell; else missing_tool "completion" "$shell is missing"; fi
 done
 
 # PowerShell passes the completer a syntax tree; the other shells pass words.
@@ -101,7 +101,7 @@ pwsh_reads_lines() {
     "$raftlog consume ^ -n 1" "$raftlog consume 'num" "$raftlog consume \"num^\"" "$raftlog -b $servers,$servers consume num" \
     "$raftlog produce --key 'two words' num" "$raftlog group describe bill")
 }
-if has pwsh; then check "pwsh completes verbs, options and quoted words, and offers no name that needs quotes" pwsh_reads_lines; fi
+if has pwsh; then check "pwsh completes verbs, options and quoted words, and offers no name that needs quotes" pwsh_reads_lines; else missing_tool "completion" "pwsh is missing"; fi
 
 check "dev stops at SIGTERM" ends dev 0
 check "what it leaves is sound" prints '^ *state: "?sound' broker storage verify .raftlog/node-1 -o yaml

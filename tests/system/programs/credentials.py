@@ -316,7 +316,10 @@ def run(names):
 if __name__ == "__main__":
     isolate = ["unshare", "--map-root-user", "--net"]
     if sys.argv[1] != "--isolated":
-        if not all(map(shutil.which, ["unshare", "ip", "openssl", "curl"])) or subprocess.run([*isolate, "true"], check=False).returncode:
+        missing = [tool for tool in ["unshare", "ip", "openssl", "curl"] if not shutil.which(tool)]
+        if missing and os.environ.get("CI"):
+            sys.exit(f"FAIL credentials: {missing[0]} is missing")
+        if missing or subprocess.run([*isolate, "true"], check=False).returncode:
             print("skip credentials: needs network namespaces, ip, openssl and curl\n0 passed, 0 failed, 1 skipped")
             sys.exit()
         os.execvp("unshare", [*isolate, sys.executable, __file__, "--isolated", *sys.argv[1:]])

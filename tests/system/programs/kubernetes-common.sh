@@ -7,7 +7,7 @@ broker=${1:?name the broker: raftlog-broker} cli=${2:?name the CLI: raftlog}
 docs=$repository/docs
 chart=$docs/deploy/helm/raftlog manual=$docs/operating/kubernetes.md
 needs helm jq
-/usr/bin/python3 -c 'import yaml' 2>/dev/null || skip_suite "python3-yaml is missing"
+/usr/bin/python3 -c 'import yaml' 2>/dev/null || lacks python3-yaml
 
 to_json() { /usr/bin/python3 -c 'import json, sys, yaml; json.dump([d for d in yaml.safe_load_all(sys.stdin) if d], sys.stdout)'; }
 template() { helm template raftlog "$chart" --namespace shop --kube-version 1.28.0 --set image.repository=raftlog "$@"; }

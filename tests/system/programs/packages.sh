@@ -199,6 +199,6 @@ if [ "$(id -u)" -ne 0 ] || ! unshare --net --mount sh -c "ip link add project ty
   skip "image" "needs root, namespaces and ip"
 else
   image
-  if python3 -c 'import yaml' 2>/dev/null; then compose; else skip "compose.yaml" "needs Python's yaml"; fi
+  if python3 -c 'import yaml' 2>/dev/null; then compose; else missing_tool "compose.yaml" "needs Python's yaml"; fi
 fi
 finish

@@ -39,7 +39,7 @@ END
 
 # Native AOT publishing requires a linker.
 if ! has clang && ! has gcc; then
-  skip "native" "needs clang or gcc"
+  missing_tool "native" "needs clang or gcc"
 elif dotnet publish "$samples/native" -c Release -o "$work/native" -v q >"$work/publish" 2>&1 && ! grep -q 'warning' "$work/publish"; then
   pass "native: published without a warning"
   shows "native" "$work/native/Native" "$servers" <<'END'

@@ -8,7 +8,7 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 cd "$repository" || exit 1
 wine=$(PATH=$PATH:/usr/lib/wine command -v wine64)
-[ -n "$wine" ] || skip_suite "wine64 is missing"
+[ -n "$wine" ] || lacks wine64
 
 # Use a private Wine prefix, with no display, menus, debugger or first-start downloads.
 export WINEPREFIX=$work/wine WINEDEBUG=-all WINEDLLOVERRIDES="winedbg.exe,winemenubuilder.exe=d"

@@ -77,7 +77,7 @@ public abstract class ServerFixture(string program) : IAsyncLifetime
     {
         get
         {
-            Assert.SkipWhen(_server is null, $"{program} is not installed; .ci/run full installs it");
+            MissingTools.Require(_server is not null, $"{program} is not installed; .ci/run full installs it");
             return _server;
         }
     }

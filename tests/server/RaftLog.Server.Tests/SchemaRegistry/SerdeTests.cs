@@ -87,7 +87,7 @@ public class SerdeTests : BrokerTest
     public async Task Records_pass_between_our_serializers_and_confluents_javascript_client()
     {
         var folder = Repository.PathOf("tests/system/interop/schemaregistry");
-        Assert.SkipUnless(
+        MissingTools.Require(
             Directory.Exists(Path.Combine(folder, "node_modules")),
             "Run npm install in tests/system/interop/schemaregistry."
         );

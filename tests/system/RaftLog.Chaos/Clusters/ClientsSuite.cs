@@ -102,7 +102,7 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
 
     private Client? Skip(string client, string why)
     {
-        verdict.Skip($"{client} under kills of leaders", why);
+        verdict.MissingTool($"{client} under kills of leaders", why);
         return null;
     }
 

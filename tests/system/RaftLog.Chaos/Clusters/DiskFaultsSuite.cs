@@ -73,7 +73,7 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
     {
         if (Programs.Find("strace") is not { } strace)
         {
-            verdict.Skip("slow and failing syncs", "strace is not installed");
+            verdict.MissingTool("slow and failing syncs", "strace is not installed");
             return;
         }
 

@@ -94,7 +94,7 @@ internal sealed class GroupsSuite(
         const string shared = "range,roundrobin";
         if (clients.WithoutPython is { } noPython)
         {
-            verdict.Skip("Confluent.Kafka and kafka-python share a group", noPython);
+            verdict.MissingTool("Confluent.Kafka and kafka-python share a group", noPython);
         }
         else
         {
@@ -112,7 +112,7 @@ internal sealed class GroupsSuite(
         }
 
         if (clients.WithoutKafkaJs is { } noKafkaJs)
-            verdict.Skip("kafkajs", noKafkaJs);
+            verdict.MissingTool("kafkajs", noKafkaJs);
         else
             _groups.Add(
                 new ChaosGroup(

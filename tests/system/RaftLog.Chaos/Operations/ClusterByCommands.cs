@@ -49,7 +49,7 @@ internal sealed class ClusterByCommands : IDisposable
     {
         if ((cli ?? Programs.Find("raftlog")) is not { } found)
         {
-            verdict.Skip("the commands of the operations page", "they need raftlog, as --cli or in the PATH");
+            verdict.MissingTool("the commands of the operations page", "they need raftlog, as --cli or in the PATH");
             return null;
         }
 

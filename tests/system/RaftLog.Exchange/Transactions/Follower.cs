@@ -14,6 +14,8 @@ internal sealed record Follower(string Name, string? Lacks, params string[] Comm
     /// <summary>True when it reads with <c>read_committed</c>.</summary>
     internal bool KnowsTransactions { get; private init; } = true;
 
+    internal bool NeedsKafka { get; private init; }
+
     internal static List<Follower> All(string bootstrap, string scripts)
     {
         var python = Environment.GetEnvironmentVariable("RAFTLOG_PYTHON") is { Length: > 0 } named
@@ -79,7 +81,7 @@ internal sealed record Follower(string Name, string? Lacks, params string[] Comm
                 @"Offset:%o\t%k\t%s\n",
                 "-t"
             ),
-            new("the console consumer", Tool.LacksKafka, console),
+            new("the console consumer", Tool.LacksKafka, console) { NeedsKafka = true },
         ];
     }
 }

@@ -10,7 +10,7 @@ internal static class TransactionChecks
         foreach (var follower in all)
         {
             if (follower.Lacks is { } why)
-                checks.Skip($"{follower.Name} reads", why);
+                checks.Skip($"{follower.Name} reads", why, follower.NeedsKafka);
         }
 
         var present = all.FindAll(static f => f.Lacks is null);
@@ -29,7 +29,7 @@ internal static class TransactionChecks
             () => WordCount.RunAsync(broker)
         );
         if (Tool.LacksKafka is { } lacks)
-            checks.Skip("kafka-transactions and kafka-features", lacks);
+            checks.Skip("kafka-transactions and kafka-features", lacks, needsKafka: true);
         else
             await checks.RunAsync("a transaction stays open for Kafka's tools", () =>
                 new TransactionTools(broker, checks).RunAsync()
