@@ -43,6 +43,19 @@ public class ProcessTests
         Assert.ThrowsAsync<TimeoutException>(() => Shell("tail -f /dev/null").RunAsync(TimeSpan.FromMilliseconds(50)));
 
     [Fact]
+    public async Task A_paused_process_handles_a_signal_when_it_resumes()
+    {
+        using var shell = Shell("trap 'exit 7' TERM; echo started; read line").Start();
+        Assert.Equal("started", await shell.Output.ReadLineAsync(Ct));
+
+        Assert.True(shell.Pause() && shell.Terminate() && shell.Resume());
+        await shell.WaitForExitAsync(Ct);
+
+        Assert.Equal(7, shell.ExitCode);
+        Assert.False(shell.Terminate());
+    }
+
+    [Fact]
     public async Task Disposal_kills_the_descendants()
     {
         using var shell = Shell("tail -f /dev/null & echo started; wait").Start();

@@ -16,7 +16,7 @@ internal class ChildProcess : IDisposable
     internal ChildProcess(ProcessCommand command, Action<string>? onOutput, Action<string>? onError)
     {
         (Command, Output, Errors) = (command, new(onOutput), new(onError));
-        _process = new Process { StartInfo = command.ToStartInfo(), EnableRaisingEvents = true };
+        _process = new Process { StartInfo = command.ToStartInfo(!command.InheritsErrors), EnableRaisingEvents = true };
         _process.OutputDataReceived += (_, line) => Output.Add(line.Data);
         _process.ErrorDataReceived += (_, line) => Errors.Add(line.Data);
         _process.Exited += (_, _) => _exited.TrySetResult();
@@ -52,16 +52,16 @@ internal class ChildProcess : IDisposable
     internal void Kill() => _process.Kill();
 
     /// <summary>Sends SIGTERM. Like the other signals, returns false if the process has exited.</summary>
-    internal bool Terminate() => Signal(15);
+    internal bool Terminate() => Signal(PosixSignal.SIGTERM);
 
     /// <summary>Sends SIGHUP, as a terminal does when it closes.</summary>
-    internal bool HangUp() => Signal(1);
+    internal bool HangUp() => Signal(PosixSignal.SIGHUP);
 
     /// <summary>Sends SIGSTOP: the process is suspended and its connections stay open.</summary>
-    internal bool Pause() => Signal(OperatingSystem.IsMacOS() ? 17 : 19);
+    internal bool Pause() => Signal((PosixSignal)(OperatingSystem.IsMacOS() ? 17 : 19));
 
     /// <summary>Sends SIGCONT.</summary>
-    internal bool Resume() => Signal(OperatingSystem.IsMacOS() ? 19 : 18);
+    internal bool Resume() => Signal((PosixSignal)(OperatingSystem.IsMacOS() ? 19 : 18));
 
     /// <summary>Waits until the process has exited and all of its output has been captured.</summary>
     internal Task WaitForExitAsync(CancellationToken cancel = default) => _process.WaitForExitAsync(cancel);
@@ -85,9 +85,5 @@ internal class ChildProcess : IDisposable
         _process.Dispose();
     }
 
-    private bool Signal(int signal) => !HasExited && SendSignal(Id, signal) == 0;
-
-    [DllImport("libc", EntryPoint = "kill")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int SendSignal(int process, int signal);
+    private bool Signal(PosixSignal signal) => !HasExited && _process.Signal(signal);
 }

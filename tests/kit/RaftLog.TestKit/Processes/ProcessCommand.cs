@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Text;
 
 namespace RaftLog.TestKit.Processes;
 
@@ -14,7 +15,9 @@ internal sealed record ProcessCommand(params IReadOnlyList<string> Words)
     /// <summary>Changes to this process's environment. A null value removes the variable.</summary>
     internal Dictionary<string, string?> Environment { get; init; } = [];
 
-    /// <summary>True if the program writes to this process's stderr, so that its errors are not captured.</summary>
+    /// <summary>
+    /// True if the program's errors go to this process's stderr. <see cref="RunAsync"/> copies them at the end.
+    /// </summary>
     internal bool InheritsErrors { get; init; }
 
     /// <summary>Starts the program. Lines of a stream without a handler are kept until they are read.</summary>
@@ -25,7 +28,7 @@ internal sealed record ProcessCommand(params IReadOnlyList<string> Words)
     /// <exception cref="TimeoutException">The program did not end in time, and its process tree was killed.</exception>
     internal async Task<ProcessResult> RunAsync(TimeSpan? timeout = null, string input = "")
     {
-        using var process = Process.Start(ToStartInfo())!; // null only with UseShellExecute
+        using var process = Process.Start(ToStartInfo(capturesErrors: true))!; // null only with UseShellExecute
         try
         {
             return await CollectAsync(process, input).WaitAsync(timeout ?? TimeoutDefault).ConfigureAwait(false);
@@ -54,14 +57,14 @@ internal sealed record ProcessCommand(params IReadOnlyList<string> Words)
         }
     }
 
-    internal ProcessStartInfo ToStartInfo()
+    internal ProcessStartInfo ToStartInfo(bool capturesErrors)
     {
         var start = new ProcessStartInfo(Words[0], Words.Skip(1))
         {
             WorkingDirectory = WorkingDirectory,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
-            RedirectStandardError = !InheritsErrors,
+            RedirectStandardError = capturesErrors,
         };
         foreach (var (name, value) in Environment)
         {
@@ -76,9 +79,7 @@ internal sealed record ProcessCommand(params IReadOnlyList<string> Words)
 
     private async Task<ProcessResult> CollectAsync(Process process, string input)
     {
-        using var output = new MemoryStream();
-        var copying = process.StandardOutput.BaseStream.CopyToAsync(output);
-        var errors = InheritsErrors ? Task.FromResult("") : process.StandardError.ReadToEndAsync();
+        var reading = process.ReadAllBytesAsync();
         try
         {
             using var stdin = process.StandardInput;
@@ -89,7 +90,11 @@ internal sealed record ProcessCommand(params IReadOnlyList<string> Words)
             // The program has exited without reading its input; the exit code gives the reason.
         }
 
-        await Task.WhenAll(copying, errors, process.WaitForExitAsync()).ConfigureAwait(false);
-        return new ProcessResult(Words[0], process.ExitCode, output.ToArray(), await errors.ConfigureAwait(false));
+        var (output, errorBytes) = await reading.ConfigureAwait(false);
+        await process.WaitForExitAsync().ConfigureAwait(false);
+        var errors = Encoding.UTF8.GetString(errorBytes);
+        if (InheritsErrors)
+            await Console.Error.WriteAsync(errors).ConfigureAwait(false);
+        return new ProcessResult(Words[0], process.ExitCode, output, errors);
     }
 }
