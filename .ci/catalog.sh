@@ -108,6 +108,7 @@ part_interop() {
 }
 
 part_packages() {
+  run "Native AOT analyzers" "${building[@]}" .ci/analyze-aot
   tools=pwsh run "raftlog as a process" bash $programs/command.sh "$cli"
   tools=actionlint run "the release workflow" bash $programs/workflow.sh
   # These build with other settings, which replaces assemblies that a second suite would be using.
