@@ -359,7 +359,7 @@ public class ClusterRestoreTests
             await scene.Live.Cluster[1].StopAsync();
             await scene.Live.Cluster[1].StartAgainAsync(Ct);
             await TakeAsync(scene.Live, scene, static job => job.AcceptAsync());
-            await BackupTests.BackUpAsync(scene);
+            await BackUpQueuesAsync(scene);
             await scene.Live.Cluster[1].StopAsync();
             await scene.Live.Cluster[1].StartAgainAsync(Ct);
             await scene.DoAsync("produce payments", "not uploaded\n");

@@ -70,6 +70,19 @@ internal static class RestoreSteps
         return (store, scene);
     }
 
+    /// <summary>
+    /// Backs up, and uploads the metadata until it shows all output to be as new as the queues. The controller dates
+    /// its record of the uploads back by the time that it waited for the brokers.
+    /// </summary>
+    internal static async Task BackUpQueuesAsync(CliScenario scene)
+    {
+        await BackupTests.BackUpAsync(scene);
+        var backup = scene.Live.Cluster[1].Server!.Member.Backup!;
+        var uploadedMs = backup.Metadata.NowMs;
+        while ((await backup.Metadata.ReadAsync(backup.Storage.BackupId!, [])).Progress!.TimeMs < uploadedMs)
+            await backup.Publisher.PublishAsync(Ct);
+    }
+
     internal static async Task UploadAsync(CliScenario scene, string topic)
     {
         var member = scene.Live.Cluster[1].Server!.Member;
