@@ -51,9 +51,9 @@ internal static class RestoreSteps
             select commit.Value,
         ];
 
-    internal static async Task<CliScenario> BackedUpAsync(LiveCluster live)
+    internal static async Task<CliScenario> BackedUpAsync(LiveCluster live, bool hasGroup = true)
     {
-        var scene = await CliScenario.SetAsync(live);
+        var scene = await CliScenario.SetAsync(live, hasGroup);
         await BackupTests.BackUpAsync(scene);
         return scene;
     }

@@ -158,7 +158,7 @@ public class TopicRestoreTests
     public async Task The_letters_of_a_replaced_topic_can_be_redriven(bool copies)
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
-        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        var scene = await BackedUpAsync(live, hasGroup: false);
         await scene.DoAsync("queue create mailers orders");
         await scene.DoAsync($"group config set mailers errors.deadletterqueue.copy.record.enable={copies}");
         await TakeAsync(live, scene, static job => job.RejectAsync());
@@ -198,7 +198,7 @@ public class TopicRestoreTests
     public async Task A_queue_starts_at_the_first_record_of_a_copy_that_replaces_its_topic()
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
-        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        var scene = await BackedUpAsync(live, hasGroup: false);
         await scene.DoAsync("topic restore orders --as payments");
         await scene.DoAsync("queue create mailers orders --from end");
 
@@ -323,7 +323,7 @@ public class TopicRestoreTests
     public async Task A_replaced_queue_keeps_its_position_and_a_deleted_queue_gets_a_warning()
     {
         await using var live = await LiveCluster.StartAsync(1, store: new());
-        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        var scene = await BackedUpAsync(live, hasGroup: false);
         await scene.DoAsync("queue create mailers orders --from end");
 
         await scene.DoAsync("topic restore orders --replace --yes");
